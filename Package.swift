@@ -123,6 +123,7 @@ let cluster: [Target] = part(
     library("Controller", ["Primitives", "Wire", "Settings", "Security", "Metadata", "Histories"], settings: testable),
     library("Replication", ["Primitives"]),
     library("Groups", ["Primitives", "Wire", "Settings"], settings: testable),
+    library("Sharing", ["Primitives", "Wire", "Settings"], settings: testable),
     library("Transactions", ["Primitives", "Wire", "Settings"], settings: testable),
     library("Mirroring", ["Primitives", "Wire", "Records", "Settings", "Security", "Histories"]),
     library("Redundancy", ["Primitives", "Wire", "WireQuestions", "Settings"]),
@@ -165,7 +166,7 @@ let cluster: [Target] = part(
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
         "LogStore", "Consensus", "Controller", "Groups", "Transactions", "Peers", "Quorum", "Partitions", "Histories",
         "Coordination", "Patterns", "ProcessResources", "Signatures", "Mirroring", "Tiering", "JSON", "WebTokens",
-        "Secrets", "Redundancy",
+        "Secrets", "Redundancy", "Sharing", "WireQuestions",
       ], settings: testable),
     library(
       "Backup",
@@ -384,6 +385,7 @@ let alwaysOptimized: Set = ["Primitives", "JSON", "WireFormat", "Records", "Simu
 let optimized = alwaysOptimized.union([
   "Machine", "BrokerMetrics", "Settings",
   "Broker", "MirrorLinks", "BackupRounds", "Partitions", "CommitLog", "Journaling", "Replication", "Consensus",
+  "Sharing",
   "KafkaClient", "CommandLineTool",
   "Social", "Language", "Visibility", "Sinks", "SQLiteResults", "PostgresResults", "Feeds", "Gateway", "Importer",
   "CheckerInput", "Lab",

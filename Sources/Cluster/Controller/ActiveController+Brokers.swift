@@ -252,7 +252,8 @@ extension ActiveController {
     let node = ControllerNode(request)
     if image.controllers[node.id] != node {
       let first = image.incarnation(of: node.id) == nil ? welcome(node.id, isBroker: false, at: now) : []
-      append([.registerController(MetadataImage.record(node))] + first, at: now, into: &effects)
+      let features = featureChanges(afterUpgradeOf: node)
+      append([.registerController(MetadataImage.record(node))] + first + features, at: now, into: &effects)
     }
     return response
   }

@@ -149,8 +149,9 @@ extension ActiveController {
       if let conflict = BrokerSettings.conflict(defaults.merging(settings) { $1 }) { return conflict }
     }
     if resource == .clusterDefault { return conflict(ofTopic: [:], defaults: settings) }
-    if resource.type == 32 { return configuration.groupLimits.conflict(in: settings) }
+    if resource.type == 32 { return configuration.groupLimits.conflict(in: settings) ?? letterConflict(in: settings) }
     guard resource.type == 2 else { return nil }
+    if resource.name == InternalTopics.shareStates, let conflict = shareStateConflict(in: settings) { return conflict }
     if resource.name == TopicName.consumerOffsets {
       let policy = SettingValue.items(settings[TopicSettings.cleanupPolicy.name] ?? "")
       if !policy.contains("compact") || policy.contains("delete") {
@@ -158,6 +159,21 @@ extension ActiveController {
       }
     }
     return conflict(ofTopic: settings) ?? tierConflict(in: settings, of: resource.name)
+  }
+
+  private func letterConflict(in settings: [String: String]) -> String? {
+    let setting = GroupSettings.deadLetterTopic
+    guard let topic = settings[setting.name].flatMap(setting.usable)?.text, !topic.isEmpty else { return nil }
+    let prefix = image.configs[.clusterDefault]?[Setting.deadLetterTopicNamePrefix.name]
+    return TopicName.problem(topic)
+      ?? GroupSettings.problem(withDeadLetterTopic: topic, prefix: prefix ?? configuration.deadLetterPrefix)
+  }
+
+  /// The topic's records are differences, so none may go before its coordinator deletes it.
+  private func shareStateConflict(in settings: [String: String]) -> String? {
+    let needed = InternalTopics.settingsOfShareStates
+    guard let wrong = needed.first(where: { settings[$0.setting.name] != $0.value }) else { return nil }
+    return "\(InternalTopics.shareStates) needs \(wrong.setting)=\(wrong.value). Otherwise finished records would return."
   }
 
   /// Checks the settings of a topic together with the defaults.

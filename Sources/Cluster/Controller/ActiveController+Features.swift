@@ -15,10 +15,22 @@ extension ActiveController {
     }
   }
 
-  /// Whether the broker is too old for transactions that the cluster has had. It would leave them open for ever.
+  /// The records that turn on what a controller has just learnt. If the brokers were upgraded before it, the controller
+  /// of that time did not know the feature.
+  func featureChanges(afterUpgradeOf node: ControllerNode) -> [MetadataRecord] {
+    guard let old = image.controllers[node.id], !image.brokers.isEmpty else { return [] }
+    return Feature.following
+      .filter { !old.features.has($0) && node.features.has($0) && image.isEverywhere($0) && image.level(of: $0) == 0 }
+      .map { .featureLevel($0.name, $0.levels.upperBound) }
+  }
+
+  /// Whether the broker is too old for what the cluster has used. It would leave transactions open for ever, or give a
+  /// share group's id to another group.
   func lacksUsedFeature(_ broker: BrokerRegistration) -> Bool {
-    !broker.has(.transactions) && image.level(of: .transactions) > 0
-      && image.topicID(InternalTopics.transactions) != nil
+    let uses: [(feature: Feature, topic: String)] = [
+      (.transactions, InternalTopics.transactions), (.shares, InternalTopics.shareStates),
+    ]
+    return uses.contains { !broker.has($0.feature) && image.level(of: $0.feature) > 0 && image.topicID($0.topic) != nil }
   }
 
   /// UpdateFeatures (KIP-584, KIP-778). Either all of the updates are made, or none.
@@ -58,7 +70,7 @@ extension ActiveController {
     guard level >= 0 else { return "A feature version cannot be less than 0." }
     guard let levels = Feature.all.first(where: { $0.name == name })?.levels else {
       // Kafka's own features can be turned off, although we lack them.
-      let isKafkas = ["share.version", "streams.version"].contains(name) || image.features[name] != nil
+      let isKafkas = name == "streams.version" || image.features[name] != nil
       return isKafkas && level == 0 ? nil : "The controller does not support this feature."
     }
     guard levels.contains(level) else {

@@ -26,6 +26,8 @@ public struct ControllerConfiguration: Sendable {
   public var allowsTopicDeletion: Bool
   /// The ranges for the settings of groups.
   public var groupLimits: GroupSettingLimits
+  /// `errors.deadletterqueue.topic.name.prefix`.
+  public var deadLetterPrefix: String
   /// The most records in one atomic batch, and for one request (Kafka's limit).
   public var maxRecordsPerBatch = mostRecordsPerBatch
   public static let mostRecordsPerBatch = 10_000
@@ -80,6 +82,7 @@ public struct ControllerConfiguration: Sendable {
     lastLeaderPatience = max(.seconds(3), sessionTimeout * 2)
     maxPartitions = settings.integer(.streamsocialMaxPartitions)
     groupLimits = GroupSettingLimits(settings)
+    deadLetterPrefix = settings.value(.deadLetterTopicNamePrefix)?.text ?? ""
     hasBucket = settings.flag(.remoteLogStorageSystemEnable)
     // The metadata must grow, so that stamps in the bucket get ahead of a running disk's snapshot.
     if hasBucket { maxIdleInterval = min(maxIdleInterval, .seconds(1)) }

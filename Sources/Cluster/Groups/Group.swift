@@ -9,8 +9,11 @@ struct Group: Sendable {
   /// Blank while the group is a consumer group.
   var classic: ClassicGroup
   var consumer: ConsumerGroup?
+  /// A share group has neither offsets nor members of another kind.
+  var share: ShareGroup?
+  var errands = ShareErrands()
   var sessions = MemberSessions()
-  /// The append of the consumer group's `Revision`. Requests about members wait until it ends.
+  /// The append of a `Revision` or `ShareRevision`. Requests about members wait until it ends.
   var revision: AppendToken?
   /// The last append of the group's deletion. Requests that change the group wait until the deletion ends.
   var deletion: AppendToken?
@@ -32,11 +35,14 @@ struct Group: Sendable {
 
   var id: String { classic.id }
   /// Whether clients can see this group.
-  var isKnown: Bool { !offsets.isEmpty || classic.isKnown || consumer != nil }
+  var isKnown: Bool { !offsets.isEmpty || classic.isKnown || consumer != nil || share != nil }
   var consumerMembers: Int { consumer?.members.count ?? 0 }
-  var hasMembers: Bool { classic.state != .empty || consumerMembers > 0 }
+  var hasMembers: Bool { classic.state != .empty || consumerMembers > 0 || share?.members.isEmpty == false }
   var isBusy: Bool { deletion != nil || revision != nil }
-  var protocolType: String? { consumer == nil ? classic.protocolType : ClassicGroup.consumerProtocolType }
+  var protocolType: String? {
+    if share != nil { return "share" }
+    return consumer == nil ? classic.protocolType : ClassicGroup.consumerProtocolType
+  }
   /// The topics that the members read. Nil if they are unknown.
   var subscribedTopics: Set<String>? { consumer.map { Set($0.topics.keys) } ?? classic.subscribedTopics }
   /// A lower bound for the group's deadlines.
@@ -52,6 +58,10 @@ struct Group: Sendable {
       if consumer == nil { consumer = ConsumerGroup() }
       consumer?.apply(change)
       if consumer?.isBlank == true { consumer = nil }
+    case .share(let change):
+      if share == nil { share = ShareGroup() }
+      share?.apply(change)
+      if share?.isBlank == true { share = nil }
     case .offset(let topic, let partition, let offset):
       offsets.store(offset?.asStored, for: TopicPartition(topic, PartitionID(partition)), by: producer)
     }

@@ -29,7 +29,7 @@ extension Group {
   /// Estimated memory for the group. Bytes.
   var heldBytes: Int {
     Self.baseBytes + id.utf8.count + classic.memberBytes + classic.pendingMemberBytes + offsets.heldBytes
-      + (consumer?.heldBytes ?? 0)
+      + (consumer?.heldBytes ?? 0) + (share?.heldBytes ?? 0)
   }
 }
 
@@ -52,6 +52,7 @@ extension StoredChange {
       return GroupOffsets.offsetBytes + topic.utf8.count + (offset?.metadata.utf8.count ?? 0)
     }
     if case .consumer(let change) = self { return 100 + change.heldBytes }
+    if case .share(let change) = self { return 100 + change.heldBytes }
     return Group.baseBytes
   }
 

@@ -24,10 +24,12 @@ public struct GroupConfiguration: Sendable, Equatable {
   /// response. Then it is removed, because it cannot send heartbeats yet.
   public var newMemberJoinTimeoutMs: Int32 = 300_000
   let consumer: ConsumerConfiguration
+  let share: ShareConfiguration
 
   /// Takes the values of a node's settings. Without an argument, these are the defaults.
   public init(_ settings: SettingSources = SettingSources()) {
     consumer = ConsumerConfiguration(settings)
+    share = ShareConfiguration(settings)
     groupMinSessionTimeoutMs = Int32(clamping: settings.integer(.groupMinSessionTimeoutMs))
     groupMaxSessionTimeoutMs = Int32(clamping: settings.integer(.groupMaxSessionTimeoutMs))
     groupInitialRebalanceDelayMs = Int32(clamping: settings.integer(.groupInitialRebalanceDelayMs))

@@ -8,6 +8,8 @@ public enum GroupEffect: Sendable, Equatable {
   case append(AppendToken, [GroupRecord], producer: ProducerIdentity?)
   /// Send a response. Each request gets exactly one.
   case reply(RequestToken, GroupResponse)
+  /// Have the share coordinators do this, and report the outcome with `ShareRequest.Action.errandEnded`.
+  case errand(ShareErrand)
   /// A stored record could not be read and was skipped. Log the reason.
   case unreadableRecord(reason: String)
 }
@@ -33,6 +35,7 @@ public enum GroupResponse: Sendable, Equatable {
   case leaveGroup(LeaveGroupResponse)
   case consumerHeartbeat(ConsumerGroupHeartbeatResponse)
   case describeConsumerGroup(ConsumerGroupDescribeResponse.DescribedGroup)
+  case share(ShareResponse)
   case offsetCommit(OffsetCommitResponse)
   case offsetFetch(OffsetFetchResponse)
   case describeGroup(DescribeGroupsResponse.DescribedGroup)

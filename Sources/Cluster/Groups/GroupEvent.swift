@@ -74,6 +74,7 @@ public enum GroupRequest: Sendable, Equatable {
   /// The shell has checked its regular expression, and adds the topics of an `outdatedExpression`.
   case consumerHeartbeat(ConsumerGroupHeartbeatRequest, matched: MatchedTopics? = nil)
   case describeConsumerGroup(String)
+  case share(ShareRequest)
   /// With a `producer`, it stands for a TxnOffsetCommit that the transaction's coordinator has confirmed.
   case offsetCommit(OffsetCommitRequest, producer: ProducerIdentity? = nil)
   case offsetFetch(OffsetFetchRequest)

@@ -11,6 +11,7 @@ extension GroupRequest {
     case .leaveGroup: .leaveGroup(.refusal(code))
     case .consumerHeartbeat: .consumerHeartbeat(.refusal(code))
     case .describeConsumerGroup(let id): .describeConsumerGroup(.refusal(code, group: id))
+    case .share(let request): .share(request.refusal(code))
     case .offsetCommit(let request, _): .offsetCommit(.refusal(code, of: request))
     case .offsetFetch(let request): .offsetFetch(.refusal(code, of: request, version: version))
     case .describeGroup(let id): .describeGroup(.refusal(code, group: id))

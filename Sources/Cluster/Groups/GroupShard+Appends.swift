@@ -91,7 +91,11 @@ extension GroupShard {
     case .revision(let answers):
       // The members could send no heartbeats while the append was in doubt.
       if pending.isInDoubt { restartSessions(&group, at: time) }
-      revisionStored(pending.changes, answers, &group, at: time, into: &effects)
+      if pending.isOfShareGroup {
+        shareRevisionStored(pending.changes, answers, &group, at: time, into: &effects)
+      } else {
+        revisionStored(pending.changes, answers, &group, at: time, into: &effects)
+      }
     case .emptied(let leaves):
       for leave in leaves { effects.append(.reply(leave.token, .leaveGroup(leave.response))) }
     case .deletion(let request):
@@ -144,8 +148,12 @@ extension GroupShard {
         group.classic.restoreStaticMember(memberID, instanceID: instanceID, at: time)
       }
     case .revision:
-      effects += group.deferred.map { $0.refusal(.coordinatorNotAvailable) }
-      group.deferred = []
+      // The end of an errand is reported only once.
+      effects += group.deferred.filter { !$0.request.isEndOfErrand }.map { $0.refusal(.coordinatorNotAvailable) }
+      group.deferred.removeAll { !$0.request.isEndOfErrand }
+      if group.errands.running == nil, let order = group.errands.order.take() {
+        effects.append(order.refusal(.coordinatorNotAvailable))
+      }
       (group.sessions.checkedFacts, group.sessions.checkedExpressions) = (nil, [:])
       if !isInDoubt { group.revision = nil }
     case .deletion: if !isInDoubt { group.deletion = nil }

@@ -9,6 +9,8 @@ public struct GroupCounts: Hashable, Sendable {
   public var consumerGroups: [String: Int] = [:]
   /// How many epochs consumer groups have begun.
   public var rebalances = 0
+  public var emptyShareGroups = 0
+  public var stableShareGroups = 0
 
   public static let consumerStates = ConsumerGroup.State.allCases.map(\.rawValue)
 
@@ -25,6 +27,8 @@ public struct GroupCounts: Hashable, Sendable {
     sum.offsets += b.offsets
     sum.consumerGroups.merge(b.consumerGroups, uniquingKeysWith: +)
     sum.rebalances += b.rebalances
+    sum.emptyShareGroups += b.emptyShareGroups
+    sum.stableShareGroups += b.stableShareGroups
     return sum
   }
 }
@@ -40,6 +44,10 @@ extension GroupShard {
       counts.offsets += groups.values[index].offsets.count
       if let state = groups.values[index].consumer?.state {
         counts.consumerGroups[state.rawValue, default: 0] += 1
+        continue
+      }
+      if let isEmpty = groups.values[index].share?.members.isEmpty {
+        if isEmpty { counts.emptyShareGroups += 1 } else { counts.stableShareGroups += 1 }
         continue
       }
       switch groups.values[index].classic.state {

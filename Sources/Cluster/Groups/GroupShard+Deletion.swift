@@ -3,14 +3,16 @@ import Wire
 
 extension GroupShard {
   mutating func deleteGroup(
-    _ token: RequestToken, _ id: String, at time: Moment, into effects: inout [GroupEffect]
+    _ asked: Group.DeferredRequest, _ id: String, at time: Moment, into effects: inout [GroupEffect]
   ) {
-    func refuse(_ code: ErrorCode) { effects.append(.reply(token, .deleteGroup(.result(code, group: id)))) }
+    func refuse(_ code: ErrorCode) { effects.append(asked.refusal(code)) }
     guard groups[id]?.isKnown == true, var group = take(id) else { return refuse(.groupIdNotFound) }
-    if !group.hasMembers {
+    if group.share != nil {
+      do { try beginOrder(asked, &group, at: time, into: &effects) } catch { refuse(error.code) }
+    } else if !group.hasMembers {
       // Member ids given out before are no longer valid. Their owners will get an error and ask for a new one.
       group.classic.removePendingMembers()
-      delete(&group, for: token, at: time, into: &effects)
+      delete(&group, for: asked.token, at: time, into: &effects)
     } else {
       refuse(.nonEmptyGroup)
     }

@@ -6,12 +6,12 @@ extension GroupShard {
   func describe(_ id: String, version: Int16) -> DescribeGroupsResponse.DescribedGroup {
     var answer = DescribeGroupsResponse.DescribedGroup()
     answer.groupId = id
-    guard groups[id]?.isKnown == true, groups[id]?.consumer == nil, let group = groups[id]?.classic else {
+    let isOfOtherKind = groups[id]?.consumer != nil || groups[id]?.share != nil
+    guard groups[id]?.isKnown == true, !isOfOtherKind, let group = groups[id]?.classic else {
       answer.groupState = "Dead"
       if version >= 6 {
         answer.errorCode = ErrorCode.groupIdNotFound.rawValue
-        answer.errorMessage =
-          groups[id]?.consumer == nil ? "Group \(id) not found." : "Group \(id) is not a classic group."
+        answer.errorMessage = isOfOtherKind ? "Group \(id) is not a classic group." : "Group \(id) not found."
       }
       return answer
     }
@@ -44,8 +44,8 @@ extension GroupShard {
       var entry = ListGroupsResponse.ListedGroup()
       entry.groupId = group.id
       entry.protocolType = group.protocolType ?? ""
-      entry.groupState = group.consumer?.state.rawValue ?? group.classic.state.rawValue
-      entry.groupType = group.consumer == nil ? "classic" : "consumer"
+      entry.groupState = group.share?.state ?? group.consumer?.state.rawValue ?? group.classic.state.rawValue
+      entry.groupType = group.share != nil ? "share" : group.consumer != nil ? "consumer" : "classic"
       guard types.isEmpty || types.contains(entry.groupType) else { continue }
       if states.isEmpty || states.contains(entry.groupState.lowercased()) { response.groups.append(entry) }
     }

@@ -79,6 +79,8 @@ extension GroupShard {
     _ group: inout Group, at time: Moment, into effects: inout [GroupEffect]
   ) {
     guard group.deletion == nil else { return }
+    // Share groups never expire.
+    guard group.share == nil else { return tidyShareGroup(&group, at: time, into: &effects) }
     let (expired, isNothingLeft) = group.expiredOffsets(
       retentionMs: Int64(configuration.offsetsRetentionMinutes) * 60_000, at: time)
     let isIdle = !group.hasMembers && group.classic.pendingMembers.isEmpty && openAppends[group.id] == nil

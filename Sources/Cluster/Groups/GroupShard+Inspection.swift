@@ -7,6 +7,7 @@ public struct StoredGroups: Equatable, Sendable {
     var offsets: GroupOffsets
     var classic: GroupMetadataValue?
     var consumer: ConsumerGroup?
+    var share: ShareGroup?
   }
 
   fileprivate var groups: [String: Entry]
@@ -24,9 +25,10 @@ public struct StoredGroups: Equatable, Sendable {
 extension GroupShard {
   public var stored: StoredGroups {
     let entries = groups.mapValues {
-      StoredGroups.Entry(offsets: $0.offsets, classic: $0.classic.stored, consumer: $0.consumer)
+      StoredGroups.Entry(offsets: $0.offsets, classic: $0.classic.stored, consumer: $0.consumer, share: $0.share)
     }
-    return StoredGroups(groups: entries.filter { !$1.offsets.isEmpty || $1.classic != nil || $1.consumer != nil })
+    return StoredGroups(
+      groups: entries.filter { !$1.offsets.isEmpty || $1.classic != nil || $1.consumer != nil || $1.share != nil })
   }
 
   /// Whether all its appends have their results.

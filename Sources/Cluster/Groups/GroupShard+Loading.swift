@@ -8,7 +8,10 @@ extension GroupShard {
     for case (let group, let request?) in unfinishedDeletions {
       effects.append(.reply(request, .deleteGroup(.result(.notCoordinator, group: group))))
     }
-    let waiting = ids { !groups.values[$0].classic.members.isEmpty || !groups.values[$0].deferred.isEmpty }
+    let waiting = ids {
+      !groups.values[$0].classic.members.isEmpty || !groups.values[$0].deferred.isEmpty
+        || groups.values[$0].errands.order != nil
+    }
     for group in waiting.sorted().compactMap({ groups[$0] }) {
       for member in group.classic.sortedMembers(where: { $0.joinToken != nil || $0.syncToken != nil }) {
         if let token = member.joinToken {
@@ -19,6 +22,7 @@ extension GroupShard {
         }
       }
       effects += group.deferred.map { $0.refusal(.notCoordinator) }
+      if let order = group.errands.order { effects.append(order.refusal(.notCoordinator)) }
     }
     groups = [:]
     restorationQueue.removeAll()
@@ -41,7 +45,7 @@ extension GroupShard {
     phase = .unloaded
   }
 
-  /// Applies one stored record. Skips records of share groups and streams groups.
+  /// Applies one stored record. Skips records of streams groups.
   mutating func replay(key: [UInt8], value: [UInt8]?, by producer: ProducerID?, into effects: inout [GroupEffect]) {
     guard case .loading = phase else { return }
     do throws(DecodeError) {
@@ -85,7 +89,7 @@ extension GroupShard {
 
   /// Rebuilds a group's volatile state from its records.
   mutating func restore(_ group: inout Group, at time: Moment, into effects: inout [GroupEffect]) {
-    guard group.consumer == nil else { return restartSessions(&group, at: time) }
+    guard group.consumer == nil, group.share == nil else { return restartSessions(&group, at: time) }
     group.classic.restoreVolatileState(at: time)
     // Members without a leader come from a consumer group, and have not been assigned all partitions yet.
     let isDowngraded = group.hasMembers && group.classic.stored?.leader == nil

@@ -29,8 +29,11 @@ extension GroupShard {
         effects.append(.reply(token, request.refusal(.invalidGroupId, version: context.version)))
         return
       }
-      if request.isAboutMembers, let revision = groups[group]?.revision {
-        if appends[revision]?.isInDoubt == true { return effects.append(asked.refusal(.coordinatorNotAvailable)) }
+      if groups[group]?.share != nil, let code = request.refusalByShareGroup { return effects.append(asked.refusal(code)) }
+      if let revision = groups[group]?.revision, request.isAboutMembers || appends[revision]?.isOfShareGroup == true {
+        if appends[revision]?.isInDoubt == true, !request.isEndOfErrand {
+          return effects.append(asked.refusal(.coordinatorNotAvailable))
+        }
         groups[group]?.deferred.append(asked)
         return
       }
@@ -52,11 +55,12 @@ extension GroupShard {
       consumerHeartbeats([asked], of: heartbeat.groupId, at: time, into: &effects)
     case .describeConsumerGroup(let id):
       effects.append(.reply(token, .describeConsumerGroup(describeConsumerGroup(id))))
+    case .share(let request): serve(request, asked, at: time, into: &effects)
     case .offsetCommit(let commit, let producer):
       offsetCommit(token, commit, context, by: producer, at: time, into: &effects)
     case .offsetFetch(let fetch): effects.append(.reply(token, .offsetFetch(offsets(fetch, version: context.version))))
     case .describeGroup(let id): effects.append(.reply(token, .describeGroup(describe(id, version: context.version))))
-    case .deleteGroup(let id): deleteGroup(token, id, at: time, into: &effects)
+    case .deleteGroup(let id): deleteGroup(asked, id, at: time, into: &effects)
     case .offsetDelete(let delete): offsetDelete(token, delete, at: time, into: &effects)
     case .listGroups(let list, let ids): effects.append(.reply(token, .listGroups(self.list(list, among: ids))))
     }
@@ -90,6 +94,7 @@ extension GroupRequest {
     case .offsetCommit(let request, _): request.groupId
     case .offsetDelete(let request): request.groupId
     case .consumerHeartbeat(let request, _): request.groupId
+    case .share(let request): request.onlyReads ? nil : request.group
     case .deleteGroup(let id): id
     case .offsetFetch, .describeGroup, .describeConsumerGroup, .listGroups: nil
     }
@@ -105,7 +110,7 @@ extension GroupRequest {
   /// members need not wait: a group that is being deleted has no members, so they fail in any case.
   var canReviveGroup: Bool {
     switch self {
-    case .joinGroup, .consumerHeartbeat, .offsetCommit, .offsetDelete, .deleteGroup: true
+    case .joinGroup, .consumerHeartbeat, .offsetCommit, .offsetDelete, .deleteGroup, .share: true
     case .syncGroup, .heartbeat, .leaveGroup, .offsetFetch, .describeGroup, .describeConsumerGroup, .listGroups: false
     }
   }
@@ -125,6 +130,9 @@ extension GroupRequest {
 
   /// Whether the request must wait for the end of its group's revision.
   var isAboutMembers: Bool {
-    if case .deleteGroup = self { true } else { isOfClassicMember || isConsumerHeartbeat }
+    switch self {
+    case .deleteGroup, .share: true
+    default: isOfClassicMember || isConsumerHeartbeat
+    }
   }
 }

@@ -4,7 +4,7 @@ import Wire
 /// The group coordinator for one partition of `__consumer_offsets`: all groups stored there, and their offsets.
 ///
 /// A pure core, owned by one event loop. It implements both group protocols of Apache Kafka 4.3: the classic one
-/// (KIP-62, 345, 394, 559, 800, 814), and in `Consumer/` that of KIP-848.
+/// (KIP-62, 345, 394, 559, 800, 814), and in `Consumer/` that of KIP-848. `Share/` has share groups.
 ///
 /// A change becomes visible, and its request is answered, only when its records are replicated. So the state in memory
 /// always equals a replay of the replicated log, and the next coordinator knows everything that clients were told.

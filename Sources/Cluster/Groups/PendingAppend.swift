@@ -13,6 +13,7 @@ struct PendingAppend: Sendable {
 
   /// Estimated memory for the append. Bytes.
   var heldBytes: Int { changes.reduce(300) { $0 + $1.heldBytes } }
+  var isOfShareGroup: Bool { if case .share = changes.first { true } else { false } }
 
   enum Purpose: Sendable {
     /// The group's first record.

@@ -5,6 +5,7 @@ enum StoredChange: Sendable, Equatable {
   case offset(topic: String, partition: Int32, CommittedOffset?)
   case metadata(GroupMetadataValue?)
   case consumer(ConsumerChange)
+  case share(ShareChange)
 
   func record(group: String) -> GroupRecord {
     switch self {
@@ -15,6 +16,7 @@ enum StoredChange: Sendable, Equatable {
       key.partition = partition
       return GroupRecord(key: key.encodedWithPrefix(OffsetCommitKey.type, version: 0), value: offset?.encoded)
     case .consumer(let change): return change.record(group: group)
+    case .share(let change): return change.record(group: group)
     case .metadata(let value):
       var key = GroupMetadataKey()
       key.group = group
@@ -24,7 +26,7 @@ enum StoredChange: Sendable, Equatable {
     }
   }
 
-  /// Reads a stored record. Nil for records of share groups and streams groups.
+  /// Reads a stored record. Nil for records of streams groups.
   static func decode(key: [UInt8], value: [UInt8]?) throws(DecodeError) -> (group: String, change: StoredChange)? {
     guard let type = leadingInt16(key) else { throw .truncated(at: 0) }
     switch type {
@@ -39,7 +41,9 @@ enum StoredChange: Sendable, Equatable {
       if let value { metadata = try GroupMetadataValue.decodeWithVersionPrefix(value) }
       return (key.group, .metadata(metadata))
     default:
-      return try ConsumerChange.decode(type: type, key: Array(key[2...]), value: value).map { ($0, .consumer($1)) }
+      let body = Array(key[2...])
+      if let (group, change) = try ShareChange.decode(type: type, key: body, value: value) { return (group, .share(change)) }
+      return try ConsumerChange.decode(type: type, key: body, value: value).map { ($0, .consumer($1)) }
     }
   }
 }

@@ -10,12 +10,21 @@ package struct Feature: Sendable {
   /// 1: the voters are in the quorum's log, and can change (KIP-853). It stays off until they first do.
   package static let quorum = Feature(name: "kraft.version", levels: 0...1)
   package static let metadata = Feature(name: "metadata.version", levels: 7...30)
+  /// 1: share groups (KIP-932).
+  package static let shares = Feature(name: "share.version", levels: 0...1)
   /// 2: producers may use the flow of KIP-890. The older flow works at every level.
   package static let transactions = Feature(name: "transaction.version", levels: 0...2)
 
-  package static let all = [eligibleLeaders, groups, quorum, metadata, transactions]
+  package static let all = [eligibleLeaders, groups, quorum, metadata, shares, transactions]
   /// Released versions lack these. The controller turns them on when the last node has been upgraded.
-  package static let following = [groups, transactions]
+  package static let following = [groups, shares, transactions]
+
+  /// What a node's registration names. A controller of 0.4 takes a broker with an unknown feature for Apache Kafka, and
+  /// turns the balancer off. So share groups are named as a further level of `groups`.
+  package static let registered = [
+    eligibleLeaders, Feature(name: groups.name, levels: 0...groupsWithShares), quorum, metadata, transactions,
+  ]
+  fileprivate static let groupsWithShares: Int16 = 2
 }
 
 extension MetadataImage {
@@ -26,10 +35,17 @@ extension MetadataImage {
 }
 
 extension BrokerRegistration {
+  package func has(_ feature: Feature) -> Bool { features.has(feature) }
+  package func supports(_ name: String, level: Int16) -> Bool { features.supports(name, level: level) }
+}
+
+extension [SupportedFeature] {
   package func has(_ feature: Feature) -> Bool { supports(feature.name, level: feature.levels.upperBound) }
 
-  /// A broker that does not name a feature supports only level 0.
-  package func supports(_ name: String, level: Int16) -> Bool {
-    features.first { $0.name == name }.map { $0.minLevel <= level && level <= $0.maxLevel } ?? (level == 0)
+  /// A node that does not name a feature supports only level 0.
+  fileprivate func supports(_ name: String, level: Int16) -> Bool {
+    if let named = first(where: { $0.name == name }) { return named.minLevel <= level && level <= named.maxLevel }
+    guard name == Feature.shares.name, level == 1 else { return level == 0 }
+    return supports(Feature.groups.name, level: Feature.groupsWithShares)
   }
 }

@@ -40,6 +40,15 @@ extension HostedPartition {
     }
   }
 
+  /// Where the records end that a share group may get from `offset` on.
+  package func readableEnd(from offset: Offset, isReadCommitted: Bool) -> Offset {
+    let end = isReadCommitted ? log.lastStableOffset(highWatermark: highWatermark) : highWatermark
+    return DamagedLog.end(of: offset, upTo: end, log.damaged)
+  }
+
+  /// Whether its log may have leader epochs of another cluster, because it is or was a mirror's copy.
+  package var hasForeignEpochs: Bool { configuration.mirror != nil }
+
   /// KIP-392: a live member of the ISR in the consumer's rack. Nil unless the broker is configured to direct consumers
   /// there.
   private func nearestReplica(_ rack: String) -> BrokerID? {

@@ -22,16 +22,21 @@ extension BrokerSettings {
       "every transaction's first write to a partition is verified",
       [("transaction.partition.verification.enable", .boolean, "true")]
     ),
-    (NoEffect.assignmentInterval, [("group.consumer.assignment.interval.ms", .int(from: 0), "1000")]),
-    (NoEffect.buffers, [("group.coordinator.cached.buffer.max.bytes", .int(from: 524_288), "1048588")]),
     (
-      NoEffect.otherGroups,
+      NoEffect.assignmentInterval,
       [
+        ("group.consumer.assignment.interval.ms", .int(from: 0), "1000"),
         ("group.share.assignment.interval.ms", .int(from: 0), "1000"),
-        ("group.streams.assignment.interval.ms", .int(from: 0), "1000"),
+      ]
+    ),
+    (
+      NoEffect.buffers,
+      [
+        ("group.coordinator.cached.buffer.max.bytes", .int(from: 524_288), "1048588"),
         ("share.coordinator.cached.buffer.max.bytes", .int(from: 524_288), "1048588"),
       ]
     ),
+    (NoEffect.otherGroups, [("group.streams.assignment.interval.ms", .int(from: 0), "1000")]),
     (
       NoEffect.cleaner,
       [

@@ -48,7 +48,7 @@ public enum BrokerSettings {
     .transactionRemoveExpiredTransactionCleanupIntervalMs, .transactionStateLogMinISR,
     .transactionStateLogNumPartitions, .transactionStateLogReplicationFactor, .transactionStateLogSegmentBytes,
     .transactionalIDExpirationMs,
-  ] + Setting.ofBuckets)
+  ] + Setting.ofBuckets + Setting.ofShares)
 
   /// The error if brokers' settings contradict each other, in Kafka's words.
   public static func conflict(_ settings: [String: String]) -> String? {

@@ -1,7 +1,8 @@
 extension Setting {
   /// What DescribeConfigs says about the setting. Empty if a text is missing, which a test prevents.
   public var documentation: String {
-    let purpose = Self.ofTopicsAndGroups[name] ?? Self.ofBrokers[name] ?? Self.ofDefaults[name]
+    let ofBroker = Self.ofBrokers[name] ?? Self.documentationOfShares[name] ?? Self.ofDefaults[name]
+    let purpose = Self.ofTopicsAndGroups[name] ?? ofBroker
     let warning =
       withoutEffect.map { "It has no effect here: \($0)." }
       ?? (change == .inFileOnly
@@ -27,6 +28,18 @@ extension Setting {
       "How often the group's members send heartbeats. If neither the group nor the broker sets it, this is the longest interval, and members are usually told a shorter one.",
     "consumer.session.timeout.ms": "A member that sends no heartbeat for this long is removed from the group.",
     "delete.retention.ms": "How long compaction keeps tombstones and the markers of transactions.",
+    "errors.deadletterqueue.copy.record.enable": "Whether a dead letter has the key and value of its record.",
+    "errors.deadletterqueue.group.enable": "Whether share groups may write their dead letters to this topic.",
+    "errors.deadletterqueue.topic.name": "The topic that gets a letter for each record that is rejected or given up.",
+    "share.auto.offset.reset": "Where a share group begins to read a topic that is new to it.",
+    "share.delivery.count.limit": "How often a record is delivered before the share group gives it up.",
+    "share.heartbeat.interval.ms": "How often the share group's members send heartbeats.",
+    "share.isolation.level": "With read_committed, the share group gets no records of open or aborted transactions.",
+    "share.partition.max.record.locks": "How far the share group reads beyond a partition's first unfinished record.",
+    "share.record.lock.duration.ms": "How long a member may hold a record. Then another one gets it.",
+    "share.renew.acknowledge.enable": "Whether a member may renew the lock of a record.",
+    "share.session.timeout.ms": "A member that sends no heartbeat for this long is removed from the share group.",
+    "streamsocial.retry.backoff.ms": "How long a record that was released rests before its next delivery.",
     "flush.messages": "The log is synced to disk after this many records.",
     "follower.replication.throttled.replicas": "The followers that are throttled, beside those that are being added.",
     "leader.replication.throttled.replicas": "The leaders that throttle all followers that are not in sync.",

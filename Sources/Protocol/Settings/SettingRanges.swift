@@ -23,7 +23,7 @@ enum NoEffect {
   static let deletionDelay = "files of deleted segments are removed at once"
   static let tiers = "tiered storage is built in, and chooses its own threads, waits and caches"
   static let threads = "one event loop serves all partitions"
-  static let otherGroups = "share groups and streams groups are not supported"
+  static let otherGroups = "streams groups are not supported"
   static let assignmentInterval = "partitions are assigned as soon as a group changes"
   static let file = "only the value in the broker's file counts"
   static let listeners = "listeners take their settings from the broker's file when it starts"

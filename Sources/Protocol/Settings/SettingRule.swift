@@ -78,7 +78,7 @@ public enum SettingRule: Sendable {
       }
       return .text(text)
     case .offsetReset:
-      guard ["latest", "earliest"].contains(text) || isDuration(text) else {
+      guard OffsetReset(text) != nil else {
         throw refuse("The value must be either 'earliest', 'latest' or of the format 'by_duration:<PnDTnHnMn.nS>'.")
       }
       return .text(text)
@@ -182,28 +182,5 @@ public enum SettingRule: Sendable {
     ]
     let parts = text.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
     return parts.count == 2 && keys.contains(trim(String(parts[0]))) && !parts[1].isEmpty
-  }
-
-  /// Whether the text is `by_duration:PnDTnHnMnS`: days, then T with hours, minutes and seconds, in this order. At
-  /// least one of them is required.
-  private func isDuration(_ text: String) -> Bool {
-    let prefix = "by_duration:P"
-    guard text.hasPrefix(prefix) else { return false }
-    let parts = text.dropFirst(prefix.count).split(separator: "T", maxSplits: 1, omittingEmptySubsequences: false)
-    func fits(_ part: Substring, _ units: String) -> Bool {
-      var left = units[...]
-      var rest = part
-      while !rest.isEmpty {
-        let digits = rest.prefix { $0.isASCII && $0.isNumber || $0 == "." }
-        guard !digits.isEmpty, let unit = rest.dropFirst(digits.count).first, let index = left.firstIndex(of: unit),
-          unit == "S" || !digits.contains("."), Double(digits) != nil
-        else { return false }
-        left = left[left.index(after: index)...]
-        rest = rest.dropFirst(digits.count + 1)
-      }
-      return true
-    }
-    guard fits(parts[0], "D"), parts.count == 1 || fits(parts[1], "HMS") && !parts[1].isEmpty else { return false }
-    return !parts[0].isEmpty || parts.count == 2
   }
 }

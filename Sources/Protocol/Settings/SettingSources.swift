@@ -32,6 +32,8 @@ public struct SettingSources: Sendable {
     Setting.offsetsTopicReplicationFactor.name: NodeSettings.replicationFactor,
     Setting.transactionStateLogReplicationFactor.name: NodeSettings.replicationFactor,
     Setting.transactionStateLogMinISR.name: .minInsyncReplicas,
+    Setting.shareStateTopicReplicationFactor.name: NodeSettings.replicationFactor,
+    Setting.shareStateTopicMinISR.name: .minInsyncReplicas,
   ]
 
   /// `broker` and `allBrokers` are the values in the cluster's metadata, for one broker and as the default for all.

@@ -57,12 +57,14 @@ public enum TopicSettings {
     followerThrottledReplicas, leaderThrottledReplicas,
     localRetentionBytes, localRetentionMs, remoteLogCopyDisable, remoteLogDeleteOnDisable,
     topic("preallocate", .boolean, "false", .logPreallocate, withoutEffect: NoEffect.preallocation),
-  ]) { name in [balance, MirrorMark.setting].first { $0.name == name } }
+  ]) { name in [balance, takesDeadLetters, MirrorMark.setting].first { $0.name == name } }
 
   public static let followerThrottledReplicas = topic("follower.replication.throttled.replicas", .throttledReplicas, "")
   public static let leaderThrottledReplicas = topic("leader.replication.throttled.replicas", .throttledReplicas, "")
   /// False keeps the balancer away from the topic. Unlisted, because tools copy a topic's settings to Apache Kafka.
   public static let balance = topic(Setting.streamsocialBalance.name, .boolean, "true")
+  /// KIP-1191. Unlisted for the same reason: Apache Kafka 4.3 refuses it.
+  public static let takesDeadLetters = topic("errors.deadletterqueue.group.enable", .boolean, "false")
 
   private static func topic(
     _ name: String, _ rule: SettingRule, _ standard: String, _ broker: Setting? = nil, withoutEffect: String? = nil

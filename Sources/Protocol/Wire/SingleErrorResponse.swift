@@ -14,8 +14,10 @@ extension SingleErrorResponse {
 
 extension AddOffsetsToTxnResponse: SingleErrorResponse {}
 extension AddRaftVoterResponse: SingleErrorResponse {}
+extension AlterShareGroupOffsetsResponse: SingleErrorResponse {}
 extension BeginQuorumEpochResponse: SingleErrorResponse {}
 extension ConsumerGroupHeartbeatResponse: SingleErrorResponse {}
+extension DeleteShareGroupOffsetsResponse: SingleErrorResponse {}
 extension DescribeAclsResponse: SingleErrorResponse {}
 extension DescribeClientQuotasResponse: SingleErrorResponse {}
 extension DescribeClusterResponse: SingleErrorResponse {}
@@ -35,5 +37,8 @@ extension ListGroupsResponse: SingleErrorResponse {}
 extension ListTransactionsResponse: SingleErrorResponse {}
 extension OffsetDeleteResponse: SingleErrorResponse {}
 extension RemoveRaftVoterResponse: SingleErrorResponse {}
+extension ShareAcknowledgeResponse: SingleErrorResponse {}
+extension ShareFetchResponse: SingleErrorResponse {}
+extension ShareGroupHeartbeatResponse: SingleErrorResponse {}
 extension SyncGroupResponse: SingleErrorResponse {}
 extension VoteResponse: SingleErrorResponse {}

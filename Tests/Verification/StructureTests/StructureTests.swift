@@ -5,7 +5,7 @@ import Testing
 private let cores: Set<String> = [
   "Visibility",
   "Consensus", "Controller", "Replication", "Groups", "Transactions", "Social", "Checker", "BrokerMetrics",
-  "Mirroring", "Redundancy", "Tiering",
+  "Mirroring", "Redundancy", "Tiering", "Sharing",
 ]
 /// Formats and storage. Cores and shells use them.
 private let formats: Set<String> = [

@@ -78,6 +78,7 @@ public struct BrokerConfiguration: Sendable {
     stated.checkConnectionLimits()
     stated.checkSecurity(listeners)
     stated.fitReplication(toNodes: voters.count)
+    stated.shapeShareStateLikeOtherInternalTopics()
     guard let id, let listeners, !stated.hasProblems else { throw stated.error }
     (self.stated, self.listeners, nodeID) = (stated, listeners, id)
     sources = SettingSources(file: stated.values)

@@ -103,6 +103,18 @@ extension StatedSettings {
       || hostName().lowercased().split(separator: ".").starts(with: address.host.split(separator: "."))
   }
 
+  /// Most files say nothing of share groups. Whatever suits their other internal topics suits this one, too.
+  mutating func shapeShareStateLikeOtherInternalTopics() {
+    let models: [(Setting, Setting)] = [
+      (.shareStateTopicNumPartitions, .offsetsTopicNumPartitions),
+      (.shareStateTopicReplicationFactor, .offsetsTopicReplicationFactor),
+      (.shareStateTopicMinISR, .transactionStateLogMinISR),
+    ]
+    for (setting, model) in models where values[setting.name] == nil && integer(model) != integer(setting) {
+      values[setting.name] = "\(integer(model))"
+    }
+  }
+
   /// A cluster that is founded with fewer than three voters may have no more brokers than that.
   mutating func fitReplication(toNodes count: Int) {
     guard count > 0 else { return }

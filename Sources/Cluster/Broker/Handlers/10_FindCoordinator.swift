@@ -3,8 +3,8 @@ import Partitions
 import Primitives
 import Wire
 
-/// FindCoordinator, versions 0–6, for groups and transactional ids. The first request of each kind creates its topic.
-/// There are no coordinators for share groups.
+/// FindCoordinator, versions 0–6, for groups, transactional ids and share states. The first request of each kind
+/// creates its topic.
 final class FindCoordinatorHandler {
   private let cluster: ClusterView
   private let leaderAnswers: LeaderAnswers
@@ -47,7 +47,17 @@ final class FindCoordinatorHandler {
   }
 
   private static func topic(for keyType: Int8) -> String? {
-    keyType == 0 ? InternalTopics.offsets : keyType == 1 ? InternalTopics.transactions : nil
+    switch keyType {
+    case 0: InternalTopics.offsets
+    case 1: InternalTopics.transactions
+    case 2: InternalTopics.shareStates
+    default: nil
+    }
+  }
+
+  private static func isShareKey(_ key: String) -> Bool {
+    let parts = key.split(separator: ":", omittingEmptySubsequences: false)
+    return parts.count >= 3 && TopicID(String(parts[parts.count - 2])) != nil && Int32(parts[parts.count - 1]) != nil
   }
 
   private func partition(of key: String, in topic: String) -> PartitionRegistration? {
@@ -69,9 +79,12 @@ final class FindCoordinatorHandler {
     guard let topic = Self.topic(for: type) else {
       return fail(.invalidRequest, "There is no coordinator of type \(type)")
     }
+    if topic == InternalTopics.shareStates, context.version < 6 || !Self.isShareKey(key) {
+      return fail(.invalidRequest, "The key of a share state is GROUP:TOPIC_ID:PARTITION, and needs version 6")
+    }
     guard let partition = partition(of: key, in: topic) else {
       guard InternalTopics.mayBeMade(topic, in: cluster.image) else {
-        return fail(.coordinatorNotAvailable, "Transactions begin to work when all brokers are upgraded")
+        return fail(.coordinatorNotAvailable, "\(topic) is created when all brokers are upgraded")
       }
       automaticTopics.create([topic])
       return fail(.coordinatorNotAvailable, "\(topic) is being created")

@@ -34,6 +34,20 @@ final class AutomaticTopics {
     createNext(fresh[...], for: sender, until: data.now + .seconds(5))
   }
 
+  /// Asks the controller once for a topic that takes dead letters.
+  func create(forDeadLetters name: String) {
+    guard underWay.insert(name).inserted else { return }
+    var request = CreatableTopics.firstRequest(for: [name], data.cluster.settings)
+    var consent = CreateTopicsRequest.CreatableTopicConfig()
+    consent.name = TopicSettings.takesDeadLetters.name
+    consent.value = "true"
+    request.topics[0].configs = [consent]
+    controller.call(request, timeout: .seconds(5)) { [weak self] response in
+      self?.logRefusal(in: response)
+      self?.underWay.remove(name)
+    }
+  }
+
   /// Creates these topics, a limited number with each request. Forgets those that are not created in time.
   private func createNext(_ names: ArraySlice<String>, for sender: Sender?, until deadline: Instant) {
     guard !names.isEmpty, data.now < deadline else { return underWay.subtract(names) }
@@ -91,6 +105,14 @@ enum CreatableTopics {
           (TopicSettings.minInsyncReplicas, .transactionStateLogMinISR),
         ]
       )
+    case InternalTopics.shareStates:
+      (
+        .shareStateTopicNumPartitions, .shareStateTopicReplicationFactor,
+        [
+          (TopicSettings.segmentBytes, .shareStateTopicSegmentBytes),
+          (TopicSettings.minInsyncReplicas, .shareStateTopicMinISR),
+        ]
+      )
     default: nil
     }
   }
@@ -103,7 +125,10 @@ enum CreatableTopics {
     guard let layout = layout(of: name) else { return topic }
     topic.numPartitions = Int32(configuration.integer(layout.partitions))
     topic.replicationFactor = Int16(configuration.integer(layout.replicas))
-    var settings = [(TopicSettings.cleanupPolicy, "compact"), (TopicSettings.compressionType, "producer")]
+    let isCompacted = name != InternalTopics.shareStates
+    var settings: [(Setting, String)] =
+      isCompacted ? [(TopicSettings.cleanupPolicy, "compact")] : InternalTopics.settingsOfShareStates
+    settings.append((TopicSettings.compressionType, "producer"))
     settings += layout.own.map { ($0, "\(configuration.integer($1))") }
     // A coordinator that has lost records could abort a transaction that is committed in some partitions.
     if name == InternalTopics.transactions { settings.append((TopicSettings.uncleanLeaderElectionEnable, "false")) }

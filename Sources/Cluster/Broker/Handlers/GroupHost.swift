@@ -67,6 +67,15 @@ final class GroupHost {
     }
   }
 
+  /// Passes a request of this broker itself to a share group's shard.
+  func ask(_ request: ShareRequest, _ reply: @escaping (ShareResponse) -> Void) {
+    let sender = GroupRequestContext(version: 0, clientID: "", clientHost: "")
+    let isTaken = data.cluster.offsetsPartition(of: request.group).map { id in
+      coordinator.ask(id.partition, (.share(request), sender)) { if case .share(let response) = $0 { reply(response) } }
+    }
+    if isTaken != true { reply(request.refusal(.notCoordinator)) }
+  }
+
   /// Collects every shard's response to a ListGroups request, some groups in each turn of the loop. Leaves out groups
   /// that the client may not see.
   func list(_ request: ListGroupsRequest, _ context: RequestContext, _ done: @escaping ([GroupResponse]) -> Void) {
@@ -168,6 +177,7 @@ extension GroupShard: Shard {
       case .append(let token, let records, let producer):
         .append(token: token, records.map { ($0.key, $0.value) }, producer: producer)
       case .reply(let token, let response): .reply(token: token, response)
+      case .errand(let errand): .announce(.share(.errand(errand)))
       case .unreadableRecord(let reason): .skippedRecord(reason: reason)
       }
     }

@@ -13,8 +13,7 @@ package enum ServedApis {
     .questions(MetadataRequest.self, { $0.metadata.metadata }, without: "REBOOTSTRAP_REQUIRED"),
     .clients(OffsetCommitRequest.self, { $0.offsets.offsetCommit }),
     .questions(OffsetFetchRequest.self, { $0.offsets.offsetFetch }),
-    .questions(
-      FindCoordinatorRequest.self, { $0.findCoordinator.findCoordinator }, without: "share groups"),
+    .questions(FindCoordinatorRequest.self, { $0.findCoordinator.findCoordinator }),
     .members(JoinGroupRequest.self, { $0.groups.joinGroup }, tooLarge: .groupMaxSizeReached),
     .clients(HeartbeatRequest.self, { $0.groups.heartbeat }, .small),
     .clients(LeaveGroupRequest.self, { $0.groups.leaveGroup }),
@@ -73,8 +72,20 @@ package enum ServedApis {
     .nodes(ControllerRegistrationRequest.self, .small),
     .questions(ListConfigResourcesRequest.self, { $0.configs.listConfigResources }, .small),
     .questions(DescribeTopicPartitionsRequest.self, { $0.topicPartitions.describeTopicPartitions }),
+    .clients(ShareGroupHeartbeatRequest.self, { $0.shareGroups.shareGroupHeartbeat }),
+    .questions(ShareGroupDescribeRequest.self, { $0.shareGroups.shareGroupDescribe }),
+    .questions(ShareFetchRequest.self, { $0.shareFetch.shareFetch }),
+    .questions(ShareAcknowledgeRequest.self, { $0.shareFetch.shareAcknowledge }),
     .operators(AddRaftVoterRequest.self, .small),
     .operators(RemoveRaftVoterRequest.self, .small),
+    .clients(InitializeShareGroupStateRequest.self, { $0.shareStates.serve }),
+    .clients(ReadShareGroupStateRequest.self, { $0.shareStates.serve }),
+    .clients(WriteShareGroupStateRequest.self, { $0.shareStates.serve }),
+    .clients(DeleteShareGroupStateRequest.self, { $0.shareStates.serve }),
+    .clients(ReadShareGroupStateSummaryRequest.self, { $0.shareStates.serve }),
+    .questions(DescribeShareGroupOffsetsRequest.self, { $0.shareGroups.describeShareGroupOffsets }),
+    .clients(AlterShareGroupOffsetsRequest.self, { $0.shareGroups.alterShareGroupOffsets }),
+    .clients(DeleteShareGroupOffsetsRequest.self, { $0.shareGroups.deleteShareGroupOffsets }),
   ]
 }
 

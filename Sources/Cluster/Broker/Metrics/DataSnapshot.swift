@@ -22,6 +22,8 @@ package struct DataSnapshot: Sendable {
   var partitions: [PartitionFigures] = []
   var groups = GroupCounts()
   var transactions = TransactionHost.Counts()
+  var shares: [ShareFigures] = []
+  var shareSessions = 0
   var mirrors: [MirrorStatus] = []
   var bucket: Tiers.Figures?
   var fetchSessions = 0
@@ -51,6 +53,8 @@ extension BrokerRole {
     result.partitions = partitions.all.map(\.figures)
     result.groups = handlers.groupHost.counts
     result.transactions = handlers.transactions.host.counts
+    result.shares = handlers.shareFetch.figures
+    result.shareSessions = handlers.shareFetch.sessionCount
     result.mirrors = handlers.mirrors.statuses
     result.bucket = backup?.figures
     result.fetchSessions = handlers.fetchSessions.cache.count

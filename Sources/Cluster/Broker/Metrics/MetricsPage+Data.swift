@@ -9,6 +9,7 @@ extension MetricsPage {
     writeReplicas(data)
     writeWaiting(data)
     writeGroups(data)
+    writeShareGroups(data)
     writeTransactions(data)
     writeMirrors(data.mirrors)
     writeBucket(data.bucket)

@@ -20,6 +20,7 @@ struct RequestKind: Hashable, Sendable {
   /// Whether brokers send it for all their clients. Quotas do not apply then.
   var isBetweenBrokers: Bool {
     self == .followerFetch || self == RequestKind(.addPartitionsToTxn) || self == RequestKind(.writeTxnMarkers)
+      || (RequestKind(.initializeShareGroupState).index...RequestKind(.readShareGroupStateSummary).index).contains(index)
   }
 
   /// Kafka's name, `Produce`, `FetchConsumer`, `FetchFollower`.

@@ -69,7 +69,7 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
   /// Ends the pause that `rest(for:)` began.
   private var restTimer: (any Timer)?
   private var isResting = false
-  private var restEnds = Instant.zero
+  private(set) var restEnds = Instant.zero
   private var holds = 0
 
   /// While the client leaves more bytes of responses unread than this, no more requests are read.
@@ -338,7 +338,7 @@ final class ClientSession: ConnectionOwner, RequestGate.Holder, @unchecked Senda
     var wait = max(waiting, record(Double(max(0, worked)) / 1e9 * 100, .requestPercentage))
     if timing.kind == RequestKind(.produce) {
       wait = max(wait, record(Double(request.bytes), .producerByteRate))
-    } else if timing.kind == .consumerFetch {
+    } else if timing.kind == .consumerFetch || timing.kind == RequestKind(.shareFetch) {
       wait = max(wait, record(Double(answerBytes), .consumerByteRate))
     }
     guard wait > .zero else { return .zero }

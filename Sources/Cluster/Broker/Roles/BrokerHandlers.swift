@@ -17,6 +17,9 @@ struct BrokerHandlers {
   let findCoordinator: FindCoordinatorHandler
   let groups: GroupsHandler
   let consumerGroups: ConsumerGroupsHandler
+  let shareGroups: ShareGroupsHandler
+  let shareFetch: ShareFetchHandler
+  let shareStates: StateHost
   let offsets: OffsetsHandler
   let transactions: TransactionsHandler
   let addPartitions: AddPartitionsHandler
@@ -29,6 +32,9 @@ struct BrokerHandlers {
   let verifier: TransactionVerifier
   let fetchSessions: FetchSessions
   let largeBatches: LargeBatchWork
+  private let shareErrands: ShareErrandRunner
+  /// The connections on which this broker asks others.
+  private let channels: [BrokerChannels]
   private let filePasswords: FilePasswords
   private let leaders: LeaderAnswers
   private let leaderConnections: LeaderConnections
@@ -68,6 +74,12 @@ struct BrokerHandlers {
     findCoordinator = FindCoordinatorHandler(view, leaders, automaticTopics)
     groups = GroupsHandler(groupHost)
     consumerGroups = ConsumerGroupsHandler(view, groupHost)
+    shareStates = StateHost(partitions)
+    let sharing = SharingParts(partitions, network, shareStates, automaticTopics)
+    shareFetch = ShareFetchHandler(sharing)
+    shareGroups = ShareGroupsHandler(view, groupHost, sharing.positions)
+    shareErrands = ShareErrandRunner(data, groupHost, sharing.calls, automaticTopics)
+    channels = [verifier.calls.channels, transactionHost.markers.calls.channels] + sharing.channels
     offsets = OffsetsHandler(view, groupHost, verifier)
     filePasswords = FilePasswords(directory.configuration, view, controller)
     forwarding = ForwardingHandler(data, controller)
@@ -77,21 +89,21 @@ struct BrokerHandlers {
     leaderConnections.metadataChanged()
     filePasswords.metadataChanged()
     mirrors.metadataChanged()
-    verifier.calls.metadataChanged()
-    transactions.host.markers.calls.metadataChanged()
+    for one in channels { one.metadataChanged() }
   }
 
   /// Ends the connections to other brokers.
   func close() {
     leaderConnections.close()
     mirrors.close()
-    verifier.calls.close()
-    transactions.host.markers.calls.close()
+    for one in channels { one.close() }
   }
 
   /// Forgets the requests that wait, because they hold their connections.
   func release() {
     groupHost.release()
+    shareFetch.release()
+    shareStates.release()
     mirrors.release()
     fetchSessions.release()
     largeBatches.release()

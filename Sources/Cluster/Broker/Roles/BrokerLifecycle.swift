@@ -102,7 +102,7 @@ final class BrokerLifecycle {
       listener.securityProtocol = endpoint.securityProtocol.id
       return listener
     }
-    request.features = Feature.all.map { feature in
+    request.features = Feature.registered.map { feature in
       var entry = BrokerRegistrationRequest.Feature()
       entry.name = feature.name
       entry.minSupportedVersion = feature.levels.lowerBound

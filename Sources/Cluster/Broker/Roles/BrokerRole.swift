@@ -68,7 +68,8 @@ final class BrokerRole: @unchecked Sendable {
     handlers.logs.store = machine.bucket.map { ($0, configuration.bucket?.url ?? "") }
     server = RequestServer(loop, configuration, cluster, isForClients: true, log: log) { $0.clients?(handlers) }
     // A long poll would otherwise stay until its time is up.
-    server.sessionEnded = { [largeBatches = handlers.largeBatches] session in
+    server.sessionEnded = { [largeBatches = handlers.largeBatches, shareFetch = handlers.shareFetch] session in
+      shareFetch.connectionEnded(session.number)
       _ = session.waitingFetch?.tryToComplete(isLast: true)
       largeBatches.forget(session.number)
     }

@@ -22,7 +22,7 @@ final class ControllerRegistrar {
     listener.securityProtocol = endpoint.securityProtocol.id
     (request.controllerId, request.incarnationId) = (configuration.nodeID.rawValue, incarnation)
     request.listeners = [listener]
-    request.features = Feature.all.map { feature in
+    request.features = Feature.registered.map { feature in
       var entry = ControllerRegistrationRequest.Feature()
       entry.name = feature.name
       (entry.minSupportedVersion, entry.maxSupportedVersion) = (feature.levels.lowerBound, feature.levels.upperBound)

@@ -68,7 +68,7 @@ extension GroupShard {
   }
 
   /// Leaves out deleted topics.
-  private func described(_ partitions: some Sequence<TopicIDPartition>) -> [ConsumerGroupDescribeResponse
+  func described(_ partitions: some Sequence<TopicIDPartition>) -> [ConsumerGroupDescribeResponse
     .TopicPartitions]
   {
     partitions.byTopicID { id, indexes in

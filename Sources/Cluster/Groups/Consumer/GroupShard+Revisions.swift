@@ -47,6 +47,7 @@ extension GroupShard {
   private func create(
     _ group: Group, for request: ConsumerGroupHeartbeatRequest, in revision: inout Revision
   ) throws(MemberRefusal) {
+    guard group.share == nil else { throw MemberRefusal(.groupIdNotFound, "Group \(group.id) is not a consumer group.") }
     guard request.memberEpoch == 0 else {
       // The group may have become classic when this member was removed. Then the member can join again.
       let code: ErrorCode = request.memberEpoch > 0 && group.hasMembers ? .unknownMemberId : .groupIdNotFound
@@ -121,6 +122,7 @@ extension GroupShard {
   /// Starts the members' sessions, and the time that they have to give up partitions.
   func restartSessions(_ group: inout Group, at time: Moment) {
     group.sessions = MemberSessions()
+    guard group.share == nil else { return restartShareSessions(&group, at: time) }
     let timeout = sessionTimeout(of: group.id)
     for (id, member) in group.consumer?.members ?? [:] {
       group.sessions.follow(id, member, timeout: timeout, at: time.now)
@@ -131,6 +133,7 @@ extension GroupShard {
   mutating func expireMembers(_ group: inout Group, at time: Moment, into effects: inout [GroupEffect]) {
     let late = group.sessions.expired(at: time.now)
     guard !late.isEmpty, group.revision == nil else { return }
+    guard group.share == nil else { return tidyShareGroup(&group, removing: late, at: time, into: &effects) }
     if flaw("silent members of consumer groups stay") { return }
     var revision = Revision(of: group, in: self, at: time)
     for id in late where !revision.isFull { revision.remove(id) }

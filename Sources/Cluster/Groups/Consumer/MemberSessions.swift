@@ -1,6 +1,6 @@
 import Primitives
 
-/// What a coordinator knows of a consumer group besides its records. The next coordinator starts afresh.
+/// What a coordinator knows of a consumer group or share group besides its records. The next coordinator starts afresh.
 struct MemberSessions: Sendable {
   /// When each member is removed, unless it sends a heartbeat.
   private var sessions: [String: Instant] = [:]
@@ -15,9 +15,13 @@ struct MemberSessions: Sendable {
 
   /// `timeout` is the group's. Classic members have their own.
   mutating func restart(_ id: String, _ member: ConsumerMember, timeout: TimeSpan, at now: Instant) {
-    let deadline = now + (member.classic.map { .milliseconds(Int64($0.sessionTimeoutMs)) } ?? timeout)
+    setDeadline(now + (member.classic.map { .milliseconds(Int64($0.sessionTimeoutMs)) } ?? timeout), of: id)
+  }
+
+  /// Nil if the member is gone.
+  mutating func setDeadline(_ deadline: Instant?, of id: String) {
     sessions[id] = deadline
-    earliestDeadline = min(earliestDeadline, deadline)
+    earliestDeadline = min(earliestDeadline, deadline ?? .distantFuture)
   }
 
   /// Gives the member its rebalance timeout, unless that is running already.

@@ -260,7 +260,9 @@ extension HostedPartition {
   }
 
   /// The first offset that is not uploaded. Nil while that is unknown, and unless the topic is tiered.
-  package var uploadedEnd: Offset? { log.config.isTiered ? data.tiers?[self].uploads?.manifest?.end : nil }
+  package var uploadedEnd: Offset? { log.config.isTiered ? backedUpEnd : nil }
+  /// The same for any topic.
+  package var backedUpEnd: Offset? { data.tiers?[self].uploads?.manifest?.end }
 
   /// The leader has only records from `start` on, and the earlier ones are in the bucket.
   func joinAfterBucket(at start: Offset) {

@@ -146,19 +146,7 @@ public struct FetchSnapshotResponse: ThrottledResponse {
 
   public typealias SnapshotId = FetchSnapshotRequest.SnapshotId
 
-  public struct LeaderIdAndEpoch: WireStruct {
-    public var leaderId: Int32 = 0
-    public var leaderEpoch: Int32 = 0
-    public var unknownTags = UnknownTags()
-
-    public init() {}
-
-    public mutating func code(_ c: inout Coder) throws(DecodeError) {
-      try c.int32(&leaderId)
-      try c.int32(&leaderEpoch)
-      try c.tags(&unknownTags)
-    }
-  }
+  public typealias LeaderIdAndEpoch = ShareFetchResponse.LeaderIdAndEpoch
 
   public typealias NodeEndpoint = VoteResponse.NodeEndpoint
 }

@@ -1,0 +1,76 @@
+import Groups
+import Metadata
+import Partitions
+import Primitives
+import Sharing
+
+/// Does what the group coordinator wants of the share coordinators, and tells it the result.
+final class ShareErrandRunner {
+  private let data: DataLoop
+  private let groups: GroupHost
+  private let calls: StateCalls
+  private let automaticTopics: AutomaticTopics
+  /// An operator may be waiting for the errand.
+  private static let patience = TimeSpan.seconds(10)
+
+  init(_ data: DataLoop, _ groups: GroupHost, _ calls: StateCalls, _ automaticTopics: AutomaticTopics) {
+    self.data = data
+    self.groups = groups
+    self.calls = calls
+    self.automaticTopics = automaticTopics
+    groups.coordinator.announced = { [weak self] shard, news in
+      guard case .share(.errand(let errand)) = news else { return }
+      self?.data.atEndOfTurn { self?.run(errand, of: shard) }
+    }
+  }
+
+  private func run(_ errand: ShareErrand, of shard: PartitionID) {
+    let epoch = groups.coordinator.read(shard, \.servingEpoch) ?? nil
+    let deadline = data.now + Self.patience
+    var failures = Set(errand.tasks.keys)
+    var waiting = errand.tasks.count + 1
+    func finish(_ count: Int) {
+      guard waiting > 0 else { return }
+      waiting -= count
+      guard waiting == 0 else { return }
+      groups.ask(ShareRequest(errand.group, .errandEnded(errand, failures: failures))) { _ in }
+    }
+    let isWanted = { [self] in
+      createStateTopicIfMissing()
+      return waiting > 0 && groups.coordinator.read(shard, \.servingEpoch) == epoch
+    }
+    for (partition, task) in errand.tasks.sorted(by: { $0.key < $1.key }) {
+      perform(task, ShareKey(group: errand.group, partition), while: isWanted) { isDone in
+        if isDone { failures.remove(partition) }
+        finish(1)
+      }
+    }
+    finish(1)
+    data.deadlines.add(deadline, isWanted: { waiting > 0 }, { finish(waiting) })
+  }
+
+  private func createStateTopicIfMissing() {
+    guard data.cluster.topic(named: InternalTopics.shareStates) == nil else { return }
+    automaticTopics.create([InternalTopics.shareStates])
+  }
+
+  private func perform(
+    _ task: ShareErrand.Task, _ key: ShareKey, while isWanted: @escaping () -> Bool, _ done: @escaping (Bool) -> Void
+  ) {
+    func call(_ action: StateRequest.Action, _ then: @escaping (StateAnswer) -> Void) {
+      calls.call(StateRequest(key, action), while: isWanted, then)
+    }
+    switch task {
+    case .delete: call(.delete) { done($0.error == .none) }
+    case .create(let start):
+      // With the lowest epoch, it replaces no state.
+      call(.initialize(stateEpoch: 0, start: start)) { done($0.error == .none || $0.error == .fencedStateEpoch) }
+    case .reset(let start):
+      // The epoch is chosen once, so that a late repetition cannot undo what members have done since.
+      call(.summarize) { summary in
+        guard summary.error == .none else { return done(false) }
+        call(.initialize(stateEpoch: summary.stateEpoch.adding(clamping: 1), start: start)) { done($0.error == .none) }
+      }
+    }
+  }
+}

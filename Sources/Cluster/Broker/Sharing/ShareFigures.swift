@@ -1,0 +1,30 @@
+import Primitives
+import Sharing
+
+/// What this broker knows of one share group as a leader of partitions.
+struct ShareFigures: Sendable {
+  let group: String
+  /// Since the broker's start.
+  let counts: ShareCounts
+  /// The partitions in which unfinished records keep the group from reading on, each with the member that holds the first.
+  private(set) var fullWindows: [(partition: TopicPartition, member: String?)] = []
+  private(set) var waitingLetters: Int64 = 0
+  /// Why dead letters cannot be written.
+  private(set) var letterTrouble: String?
+
+  init(_ hosted: HostedShareGroup) {
+    group = hosted.id
+    counts = hosted.counts
+    for (_, one) in hosted.windows.sorted(by: { $0.key < $1.key }) {
+      guard let window = one.window else { continue }
+      if window.isFull { fullWindows.append((one.partition.name, one.sessionAtStart?.memberID)) }
+      waitingLetters += window.abandoned.reduce(0) { $0 + $1.offsets.length }
+      letterTrouble = letterTrouble ?? one.letters?.trouble
+    }
+  }
+}
+
+extension ShareFetchHandler {
+  /// By group.
+  var figures: [ShareFigures] { groups.sorted { $0.key < $1.key }.map { ShareFigures($0.value) } }
+}

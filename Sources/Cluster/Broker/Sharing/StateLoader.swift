@@ -1,0 +1,87 @@
+import Partitions
+import Primitives
+import Sharing
+
+/// Gets the state with which a partition's leader begins to serve a share group.
+struct StateLoader {
+  typealias Done = (Result<StateAnswer, ErrorCode>) -> Void
+
+  private let key: ShareKey
+  private let partition: HostedPartition
+  private let group: HostedShareGroup
+  private let parts: SharingParts
+  private let isWanted: () -> Bool
+
+  init(
+    _ key: ShareKey, _ partition: HostedPartition, _ group: HostedShareGroup, _ parts: SharingParts,
+    while isWanted: @escaping () -> Bool
+  ) {
+    self.key = key
+    self.partition = partition
+    self.group = group
+    self.parts = parts
+    self.isWanted = isWanted
+  }
+
+  /// The state has a start. If none was stored, it follows `share.auto.offset.reset`.
+  func load(_ done: @escaping Done) {
+    let isReady = partition.checkListOffsets(currentEpoch: .none, needsHighWatermark: false) == nil
+    guard isReady else { return again(done) }
+    // Only the summary names the last leader, and the read replaces it.
+    call(.summarize, done) { summary in
+      call(.read(partition.leaderEpoch), done) { state in
+        guard state.start >= .zero else { return chooseStart(of: state, done) }
+        let end = endOfKnownRecords(lastLeader: summary.stateEpoch == state.stateEpoch ? summary.leaderEpoch : .none)
+        guard state.ranges.last?.offsets.upperBound ?? state.start > end else { return done(.success(state)) }
+        rewind(state, to: min(state.start, end), done)
+      }
+    }
+  }
+
+  private func call(_ action: StateRequest.Action, _ done: @escaping Done, then: @escaping (StateAnswer) -> Void) {
+    parts.calls.call(StateRequest(key, action), while: isWanted) { answer in
+      if answer.error == .none, isWanted() { then(answer) } else { done(.failure(answer.error)) }
+    }
+  }
+
+  private func again(_ done: @escaping Done) {
+    parts.data.retry(after: 4) { if isWanted() { load(done) } else { done(.failure(.notLeaderOrFollower)) } }
+  }
+
+  /// The records from this offset on are not the ones that the last leader had, if it had any there.
+  private func endOfKnownRecords(lastLeader: LeaderEpoch) -> Offset {
+    let log = partition.log
+    if flaw("a share state outlives its records") { return Offset(.max) }
+    // A copy has the epochs of its source.
+    guard lastLeader >= .zero, !partition.hasForeignEpochs else { return log.logEndOffset }
+    return log.epochs.entries.first { $0.epoch > lastLeader }?.startOffset ?? log.logEndOffset
+  }
+
+  /// An unclean election has taken records that the state calls finished. New ones get their offsets, and must be
+  /// delivered. A stored start cannot fall within its epoch.
+  private func rewind(_ state: StateAnswer, to start: Offset, _ done: @escaping Done) {
+    parts.data.log.warn(
+      "share group goes back", "\(group.label) partition=\(partition.name) to=\(start) reason=\"the log has no later records "
+        + "that it knows\"")
+    call(.initialize(stateEpoch: state.stateEpoch.adding(clamping: 1), start: start), done) { _ in load(done) }
+  }
+
+  private func chooseStart(of state: StateAnswer, _ done: @escaping Done) {
+    func begin(at start: Offset) {
+      var state = state
+      state.start = start
+      done(.success(state))
+    }
+    let rules = group.rules
+    guard rules.offsetReset != .earliest else { return begin(at: partition.logStartOffset) }
+    // A new leader's high watermark may be too low at first.
+    guard partition.checkListOffsets(currentEpoch: .none, needsHighWatermark: true) == nil else { return again(done) }
+    let highWatermark = partition.highWatermark
+    let end = rules.isReadCommitted ? partition.log.lastStableOffset(highWatermark: highWatermark) : highWatermark
+    guard case .ago(let milliseconds) = rules.offsetReset else { return begin(at: end) }
+    parts.positions.offsets(of: [key.partition], at: max(0, parts.data.wallClock - milliseconds)) { found in
+      guard let offset = found[key.partition] else { return again(done) }
+      begin(at: offset >= .zero ? offset : end)
+    }
+  }
+}

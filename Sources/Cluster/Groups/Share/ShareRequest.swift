@@ -1,0 +1,78 @@
+import Primitives
+import Wire
+
+/// A request about one share group.
+public struct ShareRequest: Sendable, Equatable {
+  public enum Action: Sendable, Equatable {
+    case heartbeat(ShareGroupHeartbeatRequest)
+    case describe
+    /// Asks which partitions have a state.
+    case partitions
+    /// Gives existing partitions new starts. The group must be empty, and is created if there is none.
+    case reset([TopicIDPartition: Offset])
+    /// Deletes the states of these topics. The group must be empty.
+    case forget(Set<TopicID>)
+    /// The shell has done what it could of an errand.
+    case errandEnded(ShareErrand, failures: Set<TopicIDPartition>)
+  }
+
+  public var group: String
+  public var action: Action
+
+  public init(_ group: String, _ action: Action) {
+    self.group = group
+    self.action = action
+  }
+
+  public func refusal(_ code: ErrorCode, _ message: String? = nil) -> ShareResponse {
+    switch action {
+    case .heartbeat:
+      var response = ShareGroupHeartbeatResponse(code)
+      response.errorMessage = message
+      return .heartbeat(response)
+    case .describe:
+      var row = ShareGroupDescribeResponse.DescribedGroup.refusal(code, group: group)
+      row.errorMessage = message
+      return .described(row)
+    default: return .refused(code, message: message)
+    }
+  }
+
+  var onlyReads: Bool { action == .describe || action == .partitions }
+}
+
+public enum ShareResponse: Sendable, Equatable {
+  case heartbeat(ShareGroupHeartbeatResponse)
+  case described(ShareGroupDescribeResponse.DescribedGroup)
+  case partitions(Set<TopicIDPartition>)
+  /// A reset or a deletion has ended. It had no effect on these partitions, or an unknown one.
+  case changed(failures: Set<TopicIDPartition>, unknownTopics: Set<TopicID>)
+  case refused(ErrorCode, message: String?)
+  /// No request has asked for this. The shell must do it, and then report `errandEnded`.
+  case errand(ShareErrand)
+}
+
+/// Work for the share coordinators, which store the group's positions.
+public struct ShareErrand: Sendable, Equatable {
+  public enum Task: Sendable, Equatable {
+    /// Creates the state with this start, unless there is one.
+    case create(Offset)
+    /// Replaces the state by one with this start.
+    case reset(Offset)
+    case delete
+  }
+
+  public let group: String
+  public internal(set) var tasks: [TopicIDPartition: Task] = [:]
+  /// Tells it from earlier ones, also of earlier leader epochs.
+  let number: UInt64
+}
+
+extension ShareGroupDescribeResponse.DescribedGroup {
+  public static func refusal(_ code: ErrorCode, group: String) -> Self {
+    var row = Self()
+    row.groupId = group
+    row.errorCode = code.rawValue
+    return row
+  }
+}

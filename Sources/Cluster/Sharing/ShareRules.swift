@@ -1,0 +1,42 @@
+import Primitives
+import Settings
+
+/// The settings that apply to the deliveries of one share group.
+package struct ShareRules: Sendable {
+  package var lockDuration: TimeSpan
+  package var deliveryLimit: Int16
+  /// How far a window reaches beyond its stored start, in offsets.
+  package var windowLength: Int64
+  package var allowsRenewal: Bool
+  package var isReadCommitted: Bool
+  package var offsetReset: OffsetReset
+  /// How long a record rests after it was released.
+  package var backoff: TimeSpan
+  /// Nil if the group wants no dead letters.
+  package var deadLetterTopic: String?
+  package var lettersCopyRecords: Bool
+
+  /// - Parameter own: the settings that an operator has given the group.
+  package init(_ own: [String: String], _ limits: GroupSettingLimits) {
+    func value(_ setting: Setting) -> SettingValue? { own[setting.name].flatMap(setting.usable) ?? setting.standardValue }
+    lockDuration = .milliseconds(limits.applying(GroupSettings.shareRecordLockDurationMs, in: own))
+    deliveryLimit = Int16(clamping: limits.applying(GroupSettings.shareDeliveryCountLimit, in: own))
+    windowLength = limits.applying(GroupSettings.sharePartitionMaxRecordLocks, in: own)
+    allowsRenewal = value(GroupSettings.shareRenewAcknowledgeEnable)?.flag == true
+    isReadCommitted = value(GroupSettings.shareIsolationLevel)?.text == "read_committed"
+    offsetReset = value(GroupSettings.shareAutoOffsetReset)?.text.flatMap(OffsetReset.init) ?? .latest
+    backoff = .milliseconds(value(GroupSettings.retryBackoffMs)?.number ?? 0)
+    deadLetterTopic = value(GroupSettings.deadLetterTopic)?.text.flatMap { $0.isEmpty ? nil : $0 }
+    lettersCopyRecords = value(GroupSettings.deadLetterCopiesRecord)?.flag == true
+  }
+
+  /// How many records of a batch may be delivered together, after so many deliveries. Nil if any number may.
+  ///
+  /// One bad record may be what makes a member fail. So deliveries halve after half of the attempts, and the last
+  /// attempt is for one record alone.
+  func portion(ofBatch length: Int64, after deliveries: Int16) -> Int64? {
+    let threshold = max(2, (deliveryLimit + 1) / 2)
+    guard deliveries >= threshold else { return nil }
+    return deliveries + 1 >= deliveryLimit ? 1 : max(1, length >> (deliveries - threshold + 1))
+  }
+}

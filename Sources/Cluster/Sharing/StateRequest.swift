@@ -1,0 +1,110 @@
+import Primitives
+
+/// A request of a partition's leader or of a group's coordinator about one stored ``ShareState``.
+package struct StateRequest: Sendable {
+  package enum Action: Sendable {
+    /// Replaces the state if it has a lower epoch, and creates it if there is none. With the same epoch, it is a
+    /// repetition and changes nothing. An epoch of −1 stands for the next one.
+    case initialize(stateEpoch: Int32, start: Offset)
+    /// Gets the state, and fences earlier leaders.
+    case read(LeaderEpoch)
+    case write(stateEpoch: Int32, LeaderEpoch, start: Offset, [StoredRange])
+    case delete
+    /// Gets the state without its ranges, and changes nothing.
+    case summarize
+  }
+
+  package let key: ShareKey
+  package let action: Action
+
+  package init(_ key: ShareKey, _ action: Action) {
+    self.key = key
+    self.action = action
+  }
+}
+
+/// The answer to a ``StateRequest``. Each kind of request gets only some of the fields.
+package struct StateAnswer: Sendable {
+  package var error = ErrorCode.none
+  package var stateEpoch: Int32 = 0
+  package var leaderEpoch = LeaderEpoch.none
+  package var start = Offset.none
+  package var finishedCount: Int32 = -1
+  package var ranges: [StoredRange] = []
+
+  /// The error of a read or write if the state is not initialized. Apache Kafka has no better one.
+  package static let missing = ErrorCode.invalidRequest
+
+  package init(_ error: ErrorCode = .none) { self.error = error }
+
+  init(_ state: ShareState) {
+    stateEpoch = state.stateEpoch
+    leaderEpoch = state.leaderEpoch
+    start = state.start
+    finishedCount = state.finishedCount
+    ranges = state.ranges
+  }
+
+  /// Whether the same request may succeed later, perhaps at another broker.
+  package var isPassing: Bool {
+    switch error {
+    case .notCoordinator, .coordinatorNotAvailable, .coordinatorLoadInProgress, .requestTimedOut: true
+    default: false
+    }
+  }
+}
+
+extension StateRequest {
+  enum Decision {
+    case answer(StateAnswer)
+    /// The state is replaced or deleted.
+    case replace(ShareState?)
+    case update(ShareState, changed: [StoredRange])
+  }
+
+  /// What the request does to the stored state.
+  func decide(_ stored: ShareState?) -> Decision {
+    switch action {
+    case .summarize: .answer(stored.map(StateAnswer.init) ?? StateAnswer())
+    case .delete: stored == nil ? .answer(StateAnswer()) : .replace(nil)
+    case .initialize(let stateEpoch, let start): Self.initialize(stored, stateEpoch, start)
+    case .read(let leaderEpoch): stored.map { Self.read($0, leaderEpoch) } ?? .answer(StateAnswer(StateAnswer.missing))
+    case .write(let stateEpoch, let leaderEpoch, let start, let ranges):
+      stored.map { Self.write($0, stateEpoch, leaderEpoch, start, ranges) } ?? .answer(StateAnswer(StateAnswer.missing))
+    }
+  }
+
+  private static func initialize(_ stored: ShareState?, _ stateEpoch: Int32, _ start: Offset) -> Decision {
+    let epoch = stateEpoch < 0 ? (stored?.stateEpoch ?? -1).adding(clamping: 1) : stateEpoch
+    if let stored, epoch <= stored.stateEpoch, !flaw("a repeated initialization undoes progress") {
+      return .answer(StateAnswer(epoch < stored.stateEpoch ? .fencedStateEpoch : .none))
+    }
+    var state = ShareState(stateEpoch: epoch, start: start)
+    state.snapshotEpoch = stored?.snapshotEpoch ?? -1
+    return .replace(state)
+  }
+
+  private static func read(_ stored: ShareState, _ leaderEpoch: LeaderEpoch) -> Decision {
+    if leaderEpoch == .none || leaderEpoch == stored.leaderEpoch { return .answer(StateAnswer(stored)) }
+    guard leaderEpoch > stored.leaderEpoch else { return .answer(StateAnswer(.fencedLeaderEpoch)) }
+    var state = stored
+    state.leaderEpoch = leaderEpoch
+    return .update(state, changed: [])
+  }
+
+  private static func write(
+    _ stored: ShareState, _ stateEpoch: Int32, _ leaderEpoch: LeaderEpoch, _ start: Offset, _ ranges: [StoredRange]
+  ) -> Decision {
+    if !flaw("a deposed leader writes share states") {
+      if leaderEpoch < stored.leaderEpoch { return .answer(StateAnswer(.fencedLeaderEpoch)) }
+      // A writer that has not read this state knows one from before a reset or a deletion.
+      guard (stateEpoch, leaderEpoch) == (stored.stateEpoch, stored.leaderEpoch) else {
+        return .answer(StateAnswer(.fencedStateEpoch))
+      }
+    }
+    guard start > stored.start || !ranges.isEmpty else { return .answer(StateAnswer()) }
+    var state = stored
+    state.merge(start: start, ranges)
+    return .update(state, changed: ranges)
+  }
+}

@@ -1,0 +1,17 @@
+// Written by scripts/generate-messages. Change that script, not this file.
+
+/// A key in `__consumer_offsets`.
+public struct ShareGroupMemberMetadataKey: GroupRecordKey {
+  public static let type: Int16 = 10
+  public static let versions = Versions(0...0, flexibleFrom: nil)
+
+  public var groupId: String = ""
+  public var memberId: String = ""
+
+  public init() {}
+
+  public mutating func code(_ c: inout Coder) throws(DecodeError) {
+    try c.string(&groupId)
+    try c.string(&memberId)
+  }
+}

@@ -1,0 +1,30 @@
+// Written by scripts/generate-messages. Change that script, not this file.
+
+/// A value in `__share_group_state`.
+public struct ShareUpdateValue: Message {
+  public static let versions = Versions(0...0, flexibleFrom: 0)
+
+  public var snapshotEpoch: Int32 = 0
+  public var leaderEpoch: Int32 = 0
+  public var startOffset: Int64 = 0
+  public var deliveryCompleteCount: Int32 = -1
+  public var stateBatches: [StateBatch] = []
+  public var unknownTags = UnknownTags()
+
+  public init() {}
+
+  public mutating func code(_ c: inout Coder) throws(DecodeError) {
+    try c.int32(&snapshotEpoch)
+    try c.int32(&leaderEpoch)
+    try c.int64(&startOffset)
+    try c.structures(&stateBatches)
+    try c.beginTags()
+    if c.tag(0, when: deliveryCompleteCount != -1) {
+      try c.int32(&deliveryCompleteCount)
+      try c.endTag()
+    }
+    try c.endTags(&unknownTags)
+  }
+
+  public typealias StateBatch = WriteShareGroupStateRequest.StateBatch
+}
