@@ -334,9 +334,9 @@ public final class LogCleaner: @unchecked Sendable {
 
   /// The new content of a batch. Nil if it does not change, empty if it is removed.
   ///
-  /// Three kinds of batches stay even without records: each producer's last batch, because its
-  /// sequence number is still needed; the first batch of each leader epoch, because followers learn from it where the
-  /// epoch began; and the last batch of all, because it shows them where the log ends.
+  /// Three kinds of batches stay even without records: each producer's last five, because a replica that reads its
+  /// producers from the log must recognize them when they are sent again; the first batch of each leader epoch, because
+  /// followers learn from it where the epoch began; and the last batch of all, because it shows them where the log ends.
   private func cleaned(
     _ header: RecordBatchHeader, _ batch: UnsafeRawBufferPointer
   ) throws(RecordError) -> [UInt8]? {
@@ -361,11 +361,9 @@ public final class LogCleaner: @unchecked Sendable {
     let isDated = keepsTombstone && settings.datesTombstones
     let newHorizon = horizon ?? (isDated ? now.adding(clamping: config.deleteRetentionMs) : nil)
     if kept.isEmpty {
-      let isLastOfProducer =
-        header.hasProducerID && header.lastOffset == producers.lastOffset(of: header.producerID, below: limit)
       let beginsEpoch =
         epochStarts.contains(header.baseOffset) && !flaw("compaction removes the beginnings of leader epochs")
-      guard isLastOfProducer || beginsEpoch || header.nextOffset == limit else { return [] }
+      guard producers.remembers(header) || beginsEpoch || header.nextOffset == limit else { return [] }
     }
     // Empty batches are never compressed: see `RecordBatch.makeEmptyBatchesPlain`.
     let codec = kept.isEmpty ? .none : header.codec ?? .none

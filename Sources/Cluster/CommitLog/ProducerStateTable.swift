@@ -61,9 +61,9 @@ public struct ProducerStateTable: Equatable, Sendable {
 
   public func producer(_ id: ProducerID) -> Producer? { producers[id] }
 
-  /// The last offset of the producer's newest batch below `limit`. Only knows the producer's last five batches.
-  func lastOffset(of id: ProducerID, below limit: Offset) -> Offset? {
-    producers[id]?.batches.last { $0.lastOffset < limit }?.lastOffset
+  /// Whether it is one of its producer's last five batches, which the producer may send again.
+  func remembers(_ header: RecordBatchHeader) -> Bool {
+    producers[header.producerID]?.batches.contains { $0.lastOffset == header.lastOffset } ?? false
   }
 
   public var count: Int { producers.count }
