@@ -30,7 +30,9 @@ extension ActiveController {
     let uses: [(feature: Feature, topic: String)] = [
       (.transactions, InternalTopics.transactions), (.shares, InternalTopics.shareStates),
     ]
-    return uses.contains { !broker.has($0.feature) && image.level(of: $0.feature) > 0 && image.topicID($0.topic) != nil }
+    return uses.contains {
+      !broker.has($0.feature) && image.level(of: $0.feature) > 0 && image.topicID($0.topic) != nil
+    }
   }
 
   /// UpdateFeatures (KIP-584, KIP-778). Either all of the updates are made, or none.

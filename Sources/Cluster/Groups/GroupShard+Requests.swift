@@ -29,7 +29,9 @@ extension GroupShard {
         effects.append(.reply(token, request.refusal(.invalidGroupId, version: context.version)))
         return
       }
-      if groups[group]?.share != nil, let code = request.refusalByShareGroup { return effects.append(asked.refusal(code)) }
+      if groups[group]?.share != nil, let code = request.refusalByShareGroup {
+        return effects.append(asked.refusal(code))
+      }
       if let revision = groups[group]?.revision, request.isAboutMembers || appends[revision]?.isOfShareGroup == true {
         if appends[revision]?.isInDoubt == true, !request.isEndOfErrand {
           return effects.append(asked.refusal(.coordinatorNotAvailable))

@@ -31,7 +31,8 @@ package struct PowerReport: WireStruct {
   /// The sorted topics that our brokers do not sync, given whether the settings of each topic ask for it. Offsets and
   /// transactions sync as soon as any topic does.
   package static func unsyncedTopics(_ syncs: [String: Bool]) -> [String] {
-    let following = syncs.values.contains(true) ? ["__consumer_offsets", "__transaction_state", "__share_group_state"] : []
+    let following =
+      syncs.values.contains(true) ? ["__consumer_offsets", "__transaction_state", "__share_group_state"] : []
     return syncs.filter { !$0.value && !following.contains($0.key) }.keys.sorted()
   }
 }

@@ -18,7 +18,9 @@ package struct ShareRules: Sendable {
 
   /// - Parameter own: the settings that an operator has given the group.
   package init(_ own: [String: String], _ limits: GroupSettingLimits) {
-    func value(_ setting: Setting) -> SettingValue? { own[setting.name].flatMap(setting.usable) ?? setting.standardValue }
+    func value(_ setting: Setting) -> SettingValue? {
+      own[setting.name].flatMap(setting.usable) ?? setting.standardValue
+    }
     lockDuration = .milliseconds(limits.applying(GroupSettings.shareRecordLockDurationMs, in: own))
     deliveryLimit = Int16(clamping: limits.applying(GroupSettings.shareDeliveryCountLimit, in: own))
     windowLength = limits.applying(GroupSettings.sharePartitionMaxRecordLocks, in: own)

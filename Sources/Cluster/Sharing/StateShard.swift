@@ -85,7 +85,8 @@ package struct StateShard: Sendable {
 
   package mutating func receive(_ token: UInt64, _ request: Request, wallClockMs: Int64, into effects: inout [Effect]) {
     guard servingEpoch != nil else {
-      return effects.append(.reply(token: token, StateAnswer(isUnloaded ? .notCoordinator : .coordinatorLoadInProgress)))
+      return effects.append(
+        .reply(token: token, StateAnswer(isUnloaded ? .notCoordinator : .coordinatorLoadInProgress)))
     }
     switch request {
     case .state(let request): serve(token, request, wallClockMs: wallClockMs, into: &effects)
@@ -93,7 +94,9 @@ package struct StateShard: Sendable {
     }
   }
 
-  private mutating func serve(_ token: UInt64, _ request: StateRequest, wallClockMs: Int64, into effects: inout [Effect]) {
+  private mutating func serve(
+    _ token: UInt64, _ request: StateRequest, wallClockMs: Int64, into effects: inout [Effect]
+  ) {
     let key = request.key
     switch (request.action, busy.contains(key)) {
     case (.summarize, _): break
@@ -133,7 +136,9 @@ package struct StateShard: Sendable {
     effects.append(.append(token: lastAppend, records))
   }
 
-  package mutating func appendEnded(_ token: UInt64, _ code: ErrorCode, wallClockMs: Int64, into effects: inout [Effect]) {
+  package mutating func appendEnded(
+    _ token: UInt64, _ code: ErrorCode, wallClockMs: Int64, into effects: inout [Effect]
+  ) {
     guard appends[token] != nil else { return }
     if code == .notLeaderOrFollower || code == .kafkaStorageError { return unload(isLoading: false, into: &effects) }
     guard let append = appends.removeValue(forKey: token) else { return }

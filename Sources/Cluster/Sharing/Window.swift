@@ -119,7 +119,9 @@ package struct Window: Sendable {
     return delivery.wanted < wantedBefore
   }
 
-  private mutating func lock(_ offsets: Range<Offset>, after deliveries: Int16, for delivery: inout Delivery, at now: Instant) {
+  private mutating func lock(
+    _ offsets: Range<Offset>, after deliveries: Int16, for delivery: inout Delivery, at now: Instant
+  ) {
     let state = Span.State.locked(by: delivery.holder, until: now + rules.lockDuration)
     change(offsets) { _, span in
       if !flaw("a delivery locks nothing") { span.state = state }
@@ -194,7 +196,10 @@ package struct Window: Sendable {
     nextDeadline = .distantFuture
     change(start..<spans.end) { window, span in
       guard span.deadline <= now else { return }
-      guard span.holder != nil else { return span.state = .available }
+      guard span.holder != nil else {
+        span.state = .available
+        return
+      }
       window.counts.expiredLocks += span.offsets.length
       window.free(&span, restingFrom: nil)
     }

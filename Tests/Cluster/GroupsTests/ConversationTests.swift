@@ -150,7 +150,7 @@ private struct Conversation {
     case .syncGroup(let message): return message.encoded(version: version)
     case .offsetDelete(let message): return message.encoded(version: version)
     case .listGroups(let message): return message.encoded(version: version)
-    case .consumerHeartbeat, .describeConsumerGroup: return []
+    case .consumerHeartbeat, .describeConsumerGroup, .share: return []
     case .describeGroup(let group):
       var message = DescribeGroupsResponse()
       message.groups = [group]

@@ -140,6 +140,7 @@ struct GroupTranscript {
       case .offset(_, let partition, let offset):
         return "offset of \(partition) \(offset.map { "\($0.offset)" } ?? "gone")"
       case .consumer(let change): return "\(change)"
+      case .share(let change): return "\(change)"
       case .metadata(nil): return "group gone"
       case .metadata(let value?):
         let members = value.members.map { "\(label($0.memberId)) \($0.assignment.map(Int.init))" }

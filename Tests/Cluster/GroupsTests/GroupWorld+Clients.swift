@@ -266,6 +266,10 @@ extension GroupResponse {
     case .listGroups(let response): response.errorCode
     case .consumerHeartbeat(let response): response.errorCode
     case .describeConsumerGroup(let response): response.errorCode
+    case .share(.heartbeat(let response)): response.errorCode
+    case .share(.described(let response)): response.errorCode
+    case .share(.refused(let code, _)): code.rawValue
+    case .share: 0
     }
   }
 }

@@ -30,6 +30,8 @@ struct GroupWorld {
   private(set) var replyOrder: [RequestToken] = []
   private(set) var outstanding: Set<RequestToken> = []
   private(set) var violations: [String] = []
+  /// What share groups have announced, and no test has taken yet.
+  var errands: [ShareErrand] = []
   private var nextToken: RequestToken = 1
   /// The groups according to the log, and how many batches of it were read.
   private var replayed: [String: Stored] = [:]
@@ -78,6 +80,7 @@ struct GroupWorld {
         if records.isEmpty { violations.append("empty batch \(token)") }
         queue.append(Batch(token: token, records: records))
         appended.append(token)
+      case .errand(let errand): errands.append(errand)
       case .unreadableRecord(let reason): violations.append("unreadable record: \(reason)")
       }
     }

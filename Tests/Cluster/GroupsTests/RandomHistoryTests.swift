@@ -160,6 +160,7 @@ private struct RandomHistory {
     for effect in effects {
       switch effect {
       case .append(let token, let records, _): queue.append(Batch(token: token, records: records))
+      case .errand: violations.append("an errand without a share group")
       case .unreadableRecord(let reason): violations.append(reason)
       case .reply(let token, let response):
         guard let index = asked.removeValue(forKey: token) else {

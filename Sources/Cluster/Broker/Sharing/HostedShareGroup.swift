@@ -54,7 +54,8 @@ final class HostedShareGroup {
   func count(_ more: ShareCounts, in partition: TopicPartition) {
     counts += more
     guard more.givenUp > 0 || more.lost > 0 else { return }
-    warn("share group has not finished records", "partition=\(partition) given_up=\(counts.givenUp) lost=\(counts.lost)")
+    warn(
+      "share group has not finished records", "partition=\(partition) given_up=\(counts.givenUp) lost=\(counts.lost)")
   }
 
   /// Logs at most one line in ten seconds.
@@ -83,7 +84,9 @@ final class SharingParts {
   let automaticTopics: AutomaticTopics
   let limits: GroupSettingLimits
 
-  init(_ partitions: HostedPartitions, _ network: BrokerNetwork, _ states: StateHost, _ automaticTopics: AutomaticTopics) {
+  init(
+    _ partitions: HostedPartitions, _ network: BrokerNetwork, _ states: StateHost, _ automaticTopics: AutomaticTopics
+  ) {
     self.partitions = partitions
     self.automaticTopics = automaticTopics
     data = partitions.data

@@ -90,12 +90,14 @@ final class HostedWindow {
     let code = window?.acknowledge(all, by: holder, at: data.turnBegan) ?? .invalidRecordState
     guard code == .none else { return done(code) }
     schedule()
-    guard all.contains(where: { $0.verdict != .renew }), !flaw("acknowledgements are answered before they are stored") else {
+    guard all.contains(where: { $0.verdict != .renew }), !flaw("acknowledgements are answered before they are stored")
+    else {
       return done(.none)
     }
     let first = all.first { $0.verdict == .reject }?.offsets
     let last = all.last { $0.verdict == .reject }?.offsets
-    waiters.append(Waiter(rejected: first.flatMap { first in last.map { first.lowerBound..<$0.upperBound } }, done: done))
+    waiters.append(
+      Waiter(rejected: first.flatMap { first in last.map { first.lowerBound..<$0.upperBound } }, done: done))
   }
 
   /// Brings the window up to date with the group's settings and the log's start.
@@ -204,7 +206,9 @@ final class HostedWindow {
   private func write() {
     guard writing == nil, window != nil else { return }
     let ready = waiters.withdraw { $0.rejected.map { window?.awaitsLetters(in: $0) == true } ?? false }
-    guard isWriteWanted || !ready.isEmpty || window?.hasChanges == true, let changes = window?.takeChanges() else { return }
+    guard isWriteWanted || !ready.isEmpty || window?.hasChanges == true, let changes = window?.takeChanges() else {
+      return
+    }
     isWriteWanted = false
     writing = ready
     begunWrites += 1

@@ -109,7 +109,8 @@ final class ShareFetchHandler {
   /// A session with more partitions than can exist ends. So its memory is bounded.
   private func start(_ operation: ShareOperation, of session: ShareSession, isClosing: Bool) {
     let count = session.parts.count
-    let isTooLarge = count > Self.unknownPartitions && count > data.cluster.image.partitionCount + Self.unknownPartitions
+    let isTooLarge =
+      count > Self.unknownPartitions && count > data.cluster.image.partitionCount + Self.unknownPartitions
     if isClosing || isTooLarge { close(session) }
     operation.start()
   }

@@ -18,7 +18,8 @@ final class ShareGroupsHandler {
   }
 
   private func ask(
-    _ group: String, _ action: ShareRequest.Action, _ context: RequestContext, _ reply: @escaping (ShareResponse) -> Void
+    _ group: String, _ action: ShareRequest.Action, _ context: RequestContext,
+    _ reply: @escaping (ShareResponse) -> Void
   ) {
     let request = ShareRequest(group, action)
     guard cluster.hasShareGroups else { return reply(request.refusal(.unsupportedVersion, ClusterView.withoutShares)) }
@@ -26,7 +27,9 @@ final class ShareGroupsHandler {
   }
 
   func shareGroupHeartbeat(_ context: RequestContext, _ request: ShareGroupHeartbeatRequest) {
-    ask(request.groupId, .heartbeat(request), context) { if case .heartbeat(let response) = $0 { context.reply(response) } }
+    ask(request.groupId, .heartbeat(request), context) {
+      if case .heartbeat(let response) = $0 { context.reply(response) }
+    }
   }
 
   func shareGroupDescribe(_ context: RequestContext, _ request: ShareGroupDescribeRequest) {

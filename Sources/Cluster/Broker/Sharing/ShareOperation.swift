@@ -158,7 +158,9 @@ final class ShareOperation {
   }
 
   /// Reads once from a partition, and puts what the member gets of it into the response.
-  private func deliver(from hosted: HostedWindow, _ delivery: inout Delivery, _ room: inout ShareRead.Room) -> ErrorCode? {
+  private func deliver(from hosted: HostedWindow, _ delivery: inout Delivery, _ room: inout ShareRead.Room)
+    -> ErrorCode?
+  {
     hosted.prepare()
     guard let (offsets, end) = hosted.wanted(delivery.wanted) else { return nil }
     let partition = hosted.partition
@@ -181,7 +183,8 @@ final class ShareOperation {
     return nil
   }
 
-  private func add(_ payload: OutputBuffer, _ delivery: Delivery, of id: TopicIDPartition, _ room: inout ShareRead.Room) {
+  private func add(_ payload: OutputBuffer, _ delivery: Delivery, of id: TopicIDPartition, _ room: inout ShareRead.Room)
+  {
     let place = place(of: id)
     rows[place].row.records = .gap(payload.count)
     rows[place].row.acquiredRecords = delivery.ranges

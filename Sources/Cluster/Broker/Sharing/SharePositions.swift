@@ -107,7 +107,8 @@ final class SharePositions {
     let byLeader = Dictionary(grouping: wanted) { cluster.partition($0).flatMap(cluster.liveLeader) ?? .none }
     for (leader, led) in byLeader.sorted(by: { $0.key < $1.key }) {
       var ids: [String: TopicID] = [:]
-      let topics = Dictionary(grouping: led, by: \.topic).sorted { $0.key < $1.key }.map { id, partitions -> AskedTopic in
+      let topics = Dictionary(grouping: led, by: \.topic).sorted { $0.key < $1.key }.map {
+        id, partitions -> AskedTopic in
         let name = cluster.topic(id)?.name ?? ""
         ids[name] = id
         return (name, partitions.map { (TopicPartition(name, $0.partition), -1) })

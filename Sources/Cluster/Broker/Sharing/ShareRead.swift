@@ -28,7 +28,10 @@ enum ShareRead {
   /// Reads the batches that have the wanted offsets, or the first of them.
   ///
   /// - Parameter end: where a batch begins, and the records that the group may get end.
-  init(_ wanted: Range<Offset>, below end: Offset, of partition: HostedPartition, _ room: inout Room, wake: @escaping () -> Void) {
+  init(
+    _ wanted: Range<Offset>, below end: Offset, of partition: HostedPartition, _ room: inout Room,
+    wake: @escaping () -> Void
+  ) {
     let from = wanted.lowerBound
     let upTo = min(end, partition.header(from: wanted.upperBound - 1)?.nextOffset ?? end)
     let found =
@@ -64,7 +67,8 @@ enum ShareRead {
     }
     do throws(LogError) {
       guard
-        let slice = try partition.log.locate(from: from, maxBytes: limit, upTo: offsets.upperBound, minOneBatch: room.isEmpty)
+        let slice = try partition.log.locate(
+          from: from, maxBytes: limit, upTo: offsets.upperBound, minOneBatch: room.isEmpty)
       else { return room.isEmpty ? .gap(upTo: offsets.upperBound) : .nothing }
       if needsBudget { room.slow.spend(slice.length, of: partition, from: from, forConsumer: true, isThrottled: false) }
       return read(slice, of: partition)
@@ -77,7 +81,8 @@ enum ShareRead {
   }
 
   private static func read(_ slice: LogSlice, of partition: HostedPartition) -> ShareRead {
-    guard let payload = partition.read(slice, forFollower: false, isSentAtOnce: false)?.payload, payload.count > 0 else {
+    guard let payload = partition.read(slice, forFollower: false, isSentAtOnce: false)?.payload, payload.count > 0
+    else {
       return .failure(.kafkaStorageError)
     }
     return .batches(payload, slice)

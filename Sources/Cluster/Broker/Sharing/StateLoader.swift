@@ -61,7 +61,8 @@ struct StateLoader {
   /// delivered. A stored start cannot fall within its epoch.
   private func rewind(_ state: StateAnswer, to start: Offset, _ done: @escaping Done) {
     parts.data.log.warn(
-      "share group goes back", "\(group.label) partition=\(partition.name) to=\(start) reason=\"the log has no later records "
+      "share group goes back",
+      "\(group.label) partition=\(partition.name) to=\(start) reason=\"the log has no later records "
         + "that it knows\"")
     call(.initialize(stateEpoch: state.stateEpoch.adding(clamping: 1), start: start), done) { _ in load(done) }
   }

@@ -165,7 +165,9 @@ extension WriteShareGroupStateRequest: StateMessage {
     topics = Self.rows(items) { place, partition in
       var row = PartitionData()
       row.partition = partition
-      guard case .write(let stateEpoch, let leaderEpoch, let start, let ranges) = items[place].action else { return row }
+      guard case .write(let stateEpoch, let leaderEpoch, let start, let ranges) = items[place].action else {
+        return row
+      }
       row.stateEpoch = stateEpoch
       row.leaderEpoch = leaderEpoch.rawValue
       row.startOffset = start.rawValue

@@ -47,7 +47,9 @@ extension GroupShard {
   private func create(
     _ group: Group, for request: ConsumerGroupHeartbeatRequest, in revision: inout Revision
   ) throws(MemberRefusal) {
-    guard group.share == nil else { throw MemberRefusal(.groupIdNotFound, "Group \(group.id) is not a consumer group.") }
+    guard group.share == nil else {
+      throw MemberRefusal(.groupIdNotFound, "Group \(group.id) is not a consumer group.")
+    }
     guard request.memberEpoch == 0 else {
       // The group may have become classic when this member was removed. Then the member can join again.
       let code: ErrorCode = request.memberEpoch > 0 && group.hasMembers ? .unknownMemberId : .groupIdNotFound

@@ -51,7 +51,9 @@ extension GroupShard {
     var errand = ShareErrand(group: group.id, number: nextAppendToken)
     let checksAll = group.hasMembers && group.errands.nextCheck <= time.now
     for (id, topic) in share.topics {
-      guard let count = facts.topic(named: topic.name).flatMap({ $0.id == id ? $0.partitionCount : nil }) else { continue }
+      guard let count = facts.topic(named: topic.name).flatMap({ $0.id == id ? $0.partitionCount : nil }) else {
+        continue
+      }
       guard topic.isDeleting || group.hasMembers && (checksAll || topic.initialized.count < count) else { continue }
       for index in 0..<Int32(count) where checksAll || !topic.initialized.contains(index) {
         // Everything in an added partition is new to the group, and so is everything if its state is lost.
@@ -95,14 +97,21 @@ extension GroupShard {
     }
     var response = GroupResponse.share(.changed(failures: failures, unknownTopics: []))
     switch order?.request {
-    case .deleteGroup: response = .deleteGroup(.result(failures.isEmpty ? .none : .coordinatorNotAvailable, group: group.id))
+    case .deleteGroup:
+      response = .deleteGroup(.result(failures.isEmpty ? .none : .coordinatorNotAvailable, group: group.id))
     case .share(let request):
       guard case .forget(let topics) = request.action else { break }
       response = .share(.changed(failures: failures, unknownTopics: topics.subtracting(known.keys)))
     default: break
     }
-    if case .deleteGroup = order?.request, failures.isEmpty { revision.removeGroup() } else { revision.finish(at: time) }
-    store(revision, answering: order.map { [Answer(asked: $0, response: response)] } ?? [], &group, at: time, into: &effects)
+    if case .deleteGroup = order?.request, failures.isEmpty {
+      revision.removeGroup()
+    } else {
+      revision.finish(at: time)
+    }
+    store(
+      revision, answering: order.map { [Answer(asked: $0, response: response)] } ?? [], &group, at: time, into: &effects
+    )
   }
 }
 

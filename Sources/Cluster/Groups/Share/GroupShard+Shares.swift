@@ -48,7 +48,9 @@ extension GroupShard {
     try revision.admit(request, asked.context, mostMembers: configuration.share.maxSize)
     revision.finish(at: time)
     let response = revision.respond(to: request, pace: configuration.share.pace(facts.settings(ofGroup: group.id)))
-    store(revision, answering: [Answer(asked: asked, response: .share(.heartbeat(response)))], &group, at: time, into: &effects)
+    store(
+      revision, answering: [Answer(asked: asked, response: .share(.heartbeat(response)))], &group, at: time,
+      into: &effects)
   }
 
   /// Appends a revision's records, and goes on once they are replicated. Without records, it goes on at once.

@@ -22,7 +22,9 @@ struct ShareConfiguration: Sendable, Equatable {
   func pace(_ own: [String: String]) -> HeartbeatPace {
     let setting = GroupSettings.shareHeartbeatIntervalMs
     let interval = Int32(clamping: limits.applying(setting, in: own))
-    guard !isIntervalStated, own[setting.name] == nil else { return HeartbeatPace(usualMs: interval, waitingMs: interval) }
+    guard !isIntervalStated, own[setting.name] == nil else {
+      return HeartbeatPace(usualMs: interval, waitingMs: interval)
+    }
     return HeartbeatPace(usualMs: min(interval, 1000), waitingMs: 100)
   }
 }
