@@ -3,6 +3,7 @@ import Groups
 import Metadata
 import Partitions
 import Primitives
+import Sharing
 import Transactions
 
 /// State that simulations compare between two turns of a node's loops. Not for loops that run on threads of their own.
@@ -87,6 +88,16 @@ extension Node {
   /// appends have their results.
   package func transactionRecords(in partition: PartitionID) -> [[UInt8]: [UInt8]]? {
     broker?.handlers.transactions.host.coordinator.read(partition, \.settledRecords) ?? nil
+  }
+
+  /// What its share coordinator has in memory, for each partition whose appends all have their results.
+  package var shareStates: [PartitionID: ShareStates] {
+    guard let coordinator = broker?.handlers.shareStates.coordinator else { return [:] }
+    var states: [PartitionID: ShareStates] = [:]
+    for id in coordinator.partitions {
+      states[id] = coordinator.read(id) { $0.servingEpoch != nil && $0.isSettled ? $0.states : nil } ?? nil
+    }
+    return states
   }
 
   /// A copy of its group coordinator's state. Nil unless it serves the partition.

@@ -41,8 +41,7 @@ package struct StoredRange: Equatable, Sendable {
 
   /// Writes may arrive twice or late. By this rule their order does not matter.
   fileprivate func supersedes(_ other: StoredRange) -> Bool {
-    if flaw("the last write of a share state wins") { return true }
-    return (deliveries, outcome.rawValue) > (other.deliveries, other.outcome.rawValue)
+    (deliveries, outcome.rawValue) > (other.deliveries, other.outcome.rawValue)
   }
 }
 

@@ -182,9 +182,8 @@ package struct StateShard: Sendable {
   private mutating func beginRewrite(_ token: UInt64, wallClockMs: Int64, into effects: inout [Effect]) {
     hasAskedForRewrite = false
     guard rewrite == nil else { return effects.append(.reply(token: token, StateAnswer(.coordinatorLoadInProgress))) }
-    rewrite = (token, Set(states.all.keys))
     // A state that is being created has its only snapshot before the rewrite.
-    if !flaw("a rewrite forgets states that are being created") { rewrite?.owed.formUnion(busy) }
+    rewrite = (token, busy.union(states.all.keys))
     loggedRecords = 0
     continueRewrite(wallClockMs: wallClockMs, into: &effects)
   }

@@ -185,9 +185,18 @@ package struct Window: Sendable {
     }
   }
 
-  /// The broker will not read the member's acknowledgements for this long, because of a quota.
-  package mutating func extendLocks(of holder: Holder, by pause: TimeSpan) {
-    spans.changeAll { if $0.holder == holder { $0.state = .locked(by: holder, until: $0.deadline + pause) } }
+  /// Because of a quota, the broker reads nothing from the member between `now` and `end`.
+  ///
+  /// Locks that have just begun do not run meanwhile. Older ones last a moment beyond the pause, but only once: the
+  /// member may have forgotten them, and may always be waiting.
+  package mutating func extendLocks(of holder: Holder, from now: Instant, to end: Instant) {
+    let duration = rules.lockDuration
+    let grace = duration / 10
+    spans.changeAll { span in
+      guard span.holder == holder, span.deadline > now + grace else { return }
+      let isNew = span.deadline == now + duration
+      span.state = .locked(by: holder, until: isNew ? end + duration : max(span.deadline, end + grace))
+    }
   }
 
   /// Ends the locks and rests whose time is up.

@@ -72,7 +72,7 @@ final class HostedWindow {
     sessions.append(session)
     isWriteWanted = true
     schedule()
-    return flaw("a new session trusts an old window") ? 0 : begunWrites + 1
+    return begunWrites + 1
   }
 
   func hasFinished(write: Int) -> Bool { finishedWrites >= write }
@@ -213,7 +213,8 @@ final class HostedWindow {
     writing = ready
     begunWrites += 1
     let request = StateRequest(key, .write(stateEpoch: stateEpoch, epoch, start: changes.start, changes.ranges))
-    parts.calls.call(request, in: shard, while: { self.isCurrent }) { [self] answer in
+    let isWanted = { self.isCurrent }
+    parts.calls.call(request, in: shard, while: isWanted) { [self] answer in
       guard !isEnded else { return }
       schedule()
       guard answer.error == .none else {

@@ -226,14 +226,15 @@ final class ShareOperation {
     } else {
       context.reply(ShareAcknowledgeResponse(response))
     }
-    extendLocks(by: context.session.restEnds - data.turnBegan)
+    extendLocks(to: context.session.restEnds)
     session.tidy()
   }
 
   /// While the client waits because of a quota, the broker does not read its acknowledgements.
-  private func extendLocks(by pause: TimeSpan) {
-    guard pause > .zero else { return }
-    for part in session.parts { part.window?.window?.extendLocks(of: session.holder, by: pause) }
+  private func extendLocks(to end: Instant) {
+    let now = data.turnBegan
+    guard end > now else { return }
+    for part in session.parts { part.window?.window?.extendLocks(of: session.holder, from: now, to: end) }
   }
 
   /// KIP-951.

@@ -89,9 +89,10 @@ final class SharePositions {
       done(rows.allSatisfy { $0.error == .none } ? Dictionary(uniqueKeysWithValues: zip(sorted, rows)) : nil)
     }
     let deadline = data.now + Self.patience
+    let isWanted = { [data] in data.now < deadline }
     for id in sorted {
       let place = answers.expect()
-      calls.call(StateRequest(ShareKey(group: group, id), .summarize), while: { [data] in data.now < deadline }) {
+      calls.call(StateRequest(ShareKey(group: group, id), .summarize), while: isWanted) {
         answers.take($0, place)
       }
     }

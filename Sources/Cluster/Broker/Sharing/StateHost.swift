@@ -88,7 +88,7 @@ final class StateHost {
       partition.isHosted, partition.isLeader, partition.leaderEpoch == epoch
     else { return }
     var done = waiting[...]
-    if let tiers = data.tiers, tiers.backsUp, !flaw("share states are pruned before their backup") {
+    if let tiers = data.tiers, tiers.backsUp {
       let uploadedEnd = partition.backedUpEnd ?? .zero
       let oldEnough = data.now - tiers.interval * 2
       done = waiting.prefix { $0.end <= uploadedEnd && $0.endedAt <= oldEnough }

@@ -51,7 +51,6 @@ struct StateLoader {
   /// The records from this offset on are not the ones that the last leader had, if it had any there.
   private func endOfKnownRecords(lastLeader: LeaderEpoch) -> Offset {
     let log = partition.log
-    if flaw("a share state outlives its records") { return Offset(.max) }
     // A copy has the epochs of its source.
     guard lastLeader >= .zero, !partition.hasForeignEpochs else { return log.logEndOffset }
     return log.epochs.entries.first { $0.epoch > lastLeader }?.startOffset ?? log.logEndOffset

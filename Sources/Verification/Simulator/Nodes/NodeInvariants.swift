@@ -78,7 +78,7 @@ final class NodeInvariants {
   private var snapshots: [Offset: LeaderEpoch] = [:]
   private var applied: [Int: (life: Int, end: Offset)] = [:]
   private var leaders: [TopicIDPartition: [LeaderEpoch: Int]] = [:]
-  private var deletedBelow: [TopicPartition: Offset] = [:]
+  private(set) var deletedBelow: [TopicPartition: Offset] = [:]
   private var committed: [TopicIDPartition: Committed] = [:]
   private var seen: [Int: [TopicIDPartition: Seen]] = [:]
   private var figures: [Int: (life: Int, replicas: [Node.ReplicaFigures])] = [:]
@@ -104,7 +104,7 @@ final class NodeInvariants {
   }
 
   static func isCompacted(_ topic: String) -> Bool {
-    topic == "latest" || topic == TransactionHistory.compacted || InternalTopics.contains(topic)
+    ["latest", TransactionHistory.compacted, InternalTopics.offsets, InternalTopics.transactions].contains(topic)
   }
 
   /// Takes over what another cluster has promised, because this one starts on a copy of its disks.
@@ -256,6 +256,9 @@ final class NodeInvariants {
     let start = max(committed[id]?.start ?? .zero, offset)
     committed[id, default: Committed()].start = start
   }
+
+  /// The highest start that any replica's log has had.
+  func highestStart(of id: TopicIDPartition) -> Offset { committed[id]?.start ?? .zero }
 
   /// Retention also deletes in the bucket, so a cluster that shares it may lack these records, too.
   func shareExpiry(with other: NodeInvariants) {
@@ -434,7 +437,7 @@ final class NodeInvariants {
     committed.mapValues { ($0.end, $0.latest) }
   }
 
-  private func committedEnd(_ topic: String, _ partition: Int32) -> Offset {
+  func committedEnd(_ topic: String, _ partition: Int32) -> Offset {
     image.topicID(topic).flatMap { committed[TopicIDPartition($0, PartitionID(partition))]?.end } ?? .zero
   }
 

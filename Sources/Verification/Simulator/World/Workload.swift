@@ -53,6 +53,7 @@ package struct WorldCounters: SimulationCounters {
   package var rights = RightsCounters()
   package var eraser = EraserCounters()
   package var power = PowerCounters()
+  package var queues = QueueCounters()
 
   package init() {}
 }

@@ -1,6 +1,6 @@
 /// A part of the product that a history may use. Its clients and invariants are a `Workload`.
 package enum WorldFeature: Sendable, CaseIterable {
-  case tiers, backup, mirror, growth, transactions, compaction, rights, groups, erasure, journal
+  case tiers, backup, mirror, growth, transactions, compaction, rights, groups, erasure, journal, queues
 
   /// Whether it makes a history several times as long.
   var isCostly: Bool { [.mirror, .growth, .erasure].contains(self) }
@@ -18,6 +18,7 @@ package enum WorldFeature: Sendable, CaseIterable {
     case .groups: counters.nodes.partitionsAssigned > 0
     case .erasure: counters.eraser.erasures > 0
     case .journal: counters.power.replaysThatRestored > 0 || counters.power.lossesOfAll > 0
+    case .queues: counters.queues.confirmations > 0
     }
   }
 

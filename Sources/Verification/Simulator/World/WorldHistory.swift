@@ -16,6 +16,7 @@ struct WorldHistory {
     if world.features.contains(.rights) { storm.workloads.append(RightsWorkload(storm)) }
     if world.features.contains(.erasure) { storm.workloads.append(ErasureWorkload(storm)) }
     if world.features.contains(.journal) { storm.workloads.append(PowerWorkload(storm)) }
+    if world.features.contains(.queues) { storm.workloads.append(QueueWorkload(storm)) }
     if world.hasBucket { storm.workloads.append(BucketWorkload(storm)) }
     if let mirror = world.mirror { storm.workloads.append(try MirrorWorkload(storm, mirror)) }
   }

@@ -63,6 +63,7 @@ package struct WorldSimulation: WorldPreset {
     if world.features.contains(.transactions) { world.add(.startTransactor, every: 200) }
     if world.features.contains(.groups) { world.add(.startConsumer, every: 300) }
     if world.features.contains(.rights) { world.settings += RightsWorkload.settings }
+    if world.features.contains(.queues) { world.settings += QueueWorkload.settings }
     if world.features.contains(.growth) { world.addGrowth(using: &draw) }
     if world.hasBucket { world.addBucket(backupIntervalMilliseconds: 600, using: &draw) }
     if world.features.contains(.mirror) { world.addMirror(seed: seed) }
@@ -71,7 +72,7 @@ package struct WorldSimulation: WorldPreset {
     return world
   }
 
-  package static let flaws = bucketFlaws + ErasureWorkload.flaws
+  package static let flaws = bucketFlaws + ErasureWorkload.flaws + QueueWorkload.flaws
 
   private static let bucketFlaws = [
     NodeFlaw("a copy takes the bucket for its own", noticedBy: mixedHistories, only(.goBackToCopy)),

@@ -23,6 +23,7 @@ final class TransactionWorkload: Workload {
   private var readers: [CommittedReader] = []
   /// The end of the coordinator's log on each node when it was last compared.
   private var compared: [Int: (LeaderEpoch, Offset)] = [:]
+  private var isFinished = false
 
   init(_ storm: NodeStorm) {
     self.storm = storm
@@ -76,8 +77,10 @@ final class TransactionWorkload: Workload {
     storm.invariants.require(memory == replay, "T5: node \(index + 1) remembers \(memory), but its log has \(replay)")
   }
 
-  /// Call it when the faults have ended.
+  /// Call it when the faults have ended. Workloads that read its topics call it before they finish.
   func finish() {
+    guard !isFinished else { return }
+    isFinished = true
     func require(_ what: @autoclosure () -> String, _ isDone: () -> Bool) -> Bool {
       if storm.run(for: .seconds(30), until: isDone) { return true }
       storm.invariants.broken("T3: \(what()); \(storm.unfinished ?? "whole"); \(storm.state)")
