@@ -27,14 +27,16 @@ public struct GroupDescription: Sendable, Equatable {
   public struct Position: Sendable, Equatable {
     public var topic: String
     public var partition: Int32
-    /// The committed offset: the group continues there.
+    /// The committed offset: the group continues there. For a share group, the first unfinished offset.
     public var committed: Int64
     /// The partition's high watermark. Nil if its leader does not answer.
     public var end: Int64?
     /// The number of offsets from `committed` on that have only markers and aborted records.
     var hidden: Int64 = 0
-    /// The number of records that the group has not read yet.
-    public var lag: Int64? { end.map { max(0, $0 - committed - hidden) } }
+    /// Only for a share group, whose coordinator counts the lag.
+    var share: SharePosition?
+    /// The number of records that the group has not read yet, or that a share group has not finished.
+    public var lag: Int64? { share.map(\.lag) ?? end.map { max(0, $0 - committed - hidden) } }
   }
   public var id: String
   /// Kafka's name of the state, such as `Stable` or `Empty`.
@@ -43,10 +45,12 @@ public struct GroupDescription: Sendable, Equatable {
   public var coordinator: Int32
   public var members: [Member]
   public var positions: [Position]
-  /// The protocol: `classic` or `consumer`. Apache Kafka also has `share` and `streams`.
+  /// The protocol: `classic`, `consumer` or `share`. Apache Kafka also has `streams`.
   public var type = "classic"
   /// Such as `range` or `uniform`. Nil if the group has none, or if a classic group is rebalancing.
   public var assignor: String?
+  /// The partitions that a share group has subscribed to, and in which it has not begun.
+  package var partitionsWithoutStart: [TopicPartition] = []
 }
 
 extension Admin {
@@ -90,11 +94,13 @@ extension Admin {
     if group.errorCode != ErrorCode.groupIdNotFound.rawValue {
       try BrokerError.check(group.errorCode, group.errorMessage)
     }
-    let positions = try await positions(of: name, at: connection, timeout: timeout)
     // DescribeGroups knows only the classic protocol, and calls all other groups dead.
-    if group.errorCode != 0 || group.groupState == "Dead",
-      var other = try await otherGroup(name, of: coordinator, at: connection, timeout: timeout)
-    {
+    let mayBeOther = group.errorCode != 0 || group.groupState == "Dead"
+    if mayBeOther, let share = try await shareGroup(name, of: coordinator, at: connection, timeout: timeout) {
+      return share
+    }
+    let positions = try await positions(of: name, at: connection, timeout: timeout)
+    if mayBeOther, var other = try await otherGroup(name, of: coordinator, at: connection, timeout: timeout) {
       other.positions = positions
       return other
     }
@@ -105,7 +111,7 @@ extension Admin {
       assignor: group.protocolData.isEmpty ? nil : group.protocolData)
   }
 
-  /// A group with the consumer protocol of KIP-848. Of share and streams groups, only the state is known. Nil if the
+  /// A group with the consumer protocol of KIP-848. Of streams groups, only the state is known. Nil if the
   /// coordinator has no such group.
   private func otherGroup(
     _ name: String, of node: Int32, at coordinator: BrokerConnection, timeout: Duration

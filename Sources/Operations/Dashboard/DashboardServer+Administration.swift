@@ -106,14 +106,19 @@ extension DashboardServer {
         409, "in_use", "the group has \(description.members.count) members, whose commits would overwrite the new offsets",
         next: "stop its consumers first")
     }
-    let partitions = description.positions.filter { topic == nil || $0.topic == topic }
-      .map { TopicPartition($0.topic, PartitionID($0.partition)) }
+    let begun = description.positions.map { TopicPartition($0.topic, PartitionID($0.partition)) }
+    let partitions = (begun + description.partitionsWithoutStart).filter { topic == nil || $0.topic == topic }
     guard !partitions.isEmpty else { throw APIError(404, "no_topic", "the group has no committed offsets there") }
     let offsets = try await admin.offsets(of: partitions, at: spec, timeout: patience)
     guard offsets.count == partitions.count else {
       throw APIError(502, "cluster", "some leaders do not answer; nothing was changed")
     }
-    try await admin.commitOffsets(of: group, offsets.map { ($0.key, $0.value) }, timeout: patience)
+    let changes = offsets.map { (partition: $0.key, offset: $0.value) }
+    if description.isShareGroup {
+      try await admin.setStarts(ofShareGroup: group, changes, timeout: patience)
+    } else {
+      try await admin.commitOffsets(of: group, changes, timeout: patience)
+    }
     return OffsetsSet(partitions: offsets.count)
   }
 

@@ -3,23 +3,23 @@ import CommandLineTool
 import JSON
 import KafkaClient
 
-/// `streamsocial groups …`: lists, describes, rewinds and deletes consumer groups.
+/// `streamsocial groups …`: lists, describes, configures, rewinds and deletes consumer groups and share groups.
 enum ConsumerGroups {
   static let command: Command = Command(
-    "groups", aliases: ["group"], summary: "List, describe, rewind and delete consumer groups",
+    "groups", aliases: ["group"], summary: "List, describe, configure, rewind and delete consumer groups and share groups",
     examples: [
       Example("streamsocial groups list", "all groups"),
       Example("streamsocial groups describe readers", "members, offsets and lag"),
       Example("streamsocial groups seek readers --to start", "makes the group read everything again"),
     ],
-    subcommands: [list, describe, GroupSeek.command, delete])
+    subcommands: [list, describe, GroupConfig.command, GroupSeek.command, delete])
 
   private static let aliases = ["--group", "-g"]
-  static let group = Positional("GROUP", help: "The consumer group", kind: .group, aliases: aliases)
-  static let groups = Positional("GROUP", help: "The consumer groups", kind: .group, repeats: true, aliases: aliases)
+  static let group = Positional("GROUP", help: "The group", kind: .group, aliases: aliases)
+  static let groups = Positional("GROUP", help: "The groups", kind: .group, repeats: true, aliases: aliases)
 
   static let list: Command = Command(
-    "list", aliases: ["ls"], summary: "List all consumer groups",
+    "list", aliases: ["ls"], summary: "List all consumer groups and share groups",
     options: SharedOptions.connection + [SharedOptions.output.spec],
     examples: [Example("streamsocial groups list", "one line for each group")]
   ) { arguments in
@@ -65,7 +65,7 @@ enum ConsumerGroups {
         Terminal.print(json(group).text())
       } else {
         if name != arguments.positionals.first { Terminal.print("") }
-        Terminal.print(text(group))
+        Terminal.print(group.isShareGroup ? ShareGroupText.text(group) : text(group))
       }
     }
     return .success
@@ -169,7 +169,10 @@ enum ConsumerGroups {
             "committed": .integer(Int($0.committed)), "end": $0.end.json,
             "lag": $0.lag.json,
           ]
-        }),
+        }
+          + group.partitionsWithoutStart.map {
+            ["topic": $0.topic.json, "partition": $0.partition.rawValue.json, "committed": .null, "end": .null, "lag": .null]
+          }),
     ]
   }
 }

@@ -4,20 +4,24 @@ import JSON
 import KafkaClient
 import Primitives
 
-/// `streamsocial groups seek`: sets a group's committed offsets.
+/// `streamsocial groups seek`: sets a group's committed offsets, or a share group's starts.
 enum GroupSeek {
   static let to = Option.text(
     "to", "WHERE", help: "start, end, N, +N (after the start), -N (before the end) or @TIME, as in consume --offset"
   ).required()
   static let topics = Option.text(
     "topics", "NAME,…", help: "All partitions of these topics (default: all partitions for which the group has offsets)")
+  static let share = Option.flag("share", help: "If the group does not exist, create it as a share group")
   static let dryRun = Option.flag("dry-run", help: "Only show what would change")
 
   static let command: Command = Command(
     "seek", summary: "Set where a group continues to read; rejected while it has members",
-    discussion: "If an offset does not exist, the nearest one that exists is used.",
+    discussion: """
+      If an offset does not exist, the nearest one that exists is used. A share group gets all records from there on,
+      also those that it had finished.
+      """,
     positionals: [ConsumerGroups.group],
-    options: [to.spec, topics.spec, dryRun.spec] + SharedOptions.connection + [SharedOptions.output.spec],
+    options: [to.spec, topics.spec, share.spec, dryRun.spec] + SharedOptions.connection + [SharedOptions.output.spec],
     examples: [
       Example("streamsocial groups seek readers --to start", "the group reads everything again"),
       Example("streamsocial groups seek readers --to @-1h --topics posts", "the group reads the last hour of posts again"),
@@ -30,10 +34,13 @@ enum GroupSeek {
       throw UsageError("--to must be start, end, N, +N, -N or @TIME; got “\(arguments[to])”", path: arguments.path)
     }
     let group = try await described(name, admin, arguments)
+    if arguments[share], let group, !group.isShareGroup {
+      throw ClusterError(.notPossible, "group \(name) exists, and is not a share group; choose another name, or omit --share")
+    }
     let before = Dictionary(
       (group?.positions ?? []).map { (TopicPartition($0.topic, PartitionID($0.partition)), $0.committed) },
       uniquingKeysWith: { first, _ in first })
-    let places = try await partitions(arguments, admin) ?? before.keys.sorted()
+    let places = try await partitions(arguments, admin) ?? (before.keys + (group?.partitionsWithoutStart ?? [])).sorted()
     guard !places.isEmpty else {
       throw ClusterError(.notPossible, "group \(name) has no offsets; name the topics with --topics")
     }
@@ -43,7 +50,12 @@ enum GroupSeek {
     }
     let changes = places.map { (partition: $0, offset: after[$0] ?? 0) }
     if !arguments[dryRun] {
-      try await admin.commitOffsets(of: name, changes, timeout: SharedOptions.patience(arguments))
+      let patience = SharedOptions.patience(arguments)
+      if group?.isShareGroup ?? arguments[share] {
+        try await admin.setStarts(ofShareGroup: name, changes, timeout: patience)
+      } else {
+        try await admin.commitOffsets(of: name, changes, timeout: patience)
+      }
     }
     show(changes, before, arguments)
     return .success
@@ -61,7 +73,7 @@ enum GroupSeek {
       guard case .refused(code: .groupIdNotFound, _) = error else { throw error }
       guard arguments.has(topics) else {
         throw ClusterError(
-          .notPossible, "there is no group “\(name)”. To list all groups: \(SharedOptions.place(arguments).command("groups list")). For a new group add --topics")
+          .notPossible, "there is no group “\(name)”. To list all groups: \(SharedOptions.place(arguments).command("groups list")). For a new group add --topics, and for a new share group also --share")
       }
       return nil
     }

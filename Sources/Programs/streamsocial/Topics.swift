@@ -183,9 +183,10 @@ enum Topics {
     let patience = SharedOptions.patience(arguments)
     let topics = try await described(arguments, admin)
     if let own = topics.first(where: \.isInternal), !arguments[force] {
+      let loss = own.name == Admin.shareStatesTopic ? "share groups forget what they have finished" : "groups lose their offsets"
       throw ClusterError(
         .notPossible,
-        "\(own.name) is an internal topic: without it, all groups lose their offsets. To delete it anyway, add --force")
+        "\(own.name) is an internal topic: without it, all \(loss). To delete it anyway, add --force")
     }
     for topic in topics {
       try await changing(topic.name, "deleted", admin, arguments) { () throws(BrokerError) in
