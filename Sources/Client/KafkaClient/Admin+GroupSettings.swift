@@ -1,4 +1,5 @@
 import Wire
+import WireQuestions
 
 /// One setting of a group.
 package struct GroupSetting: Sendable, Equatable {
@@ -15,14 +16,8 @@ extension Admin {
 
   /// All settings of a group, by name. The group need not exist.
   package func settings(ofGroup name: String, timeout: Duration) async throws(BrokerError) -> [GroupSetting] {
-    var resource = DescribeConfigsRequest.DescribeConfigsResource()
-    resource.resourceType = Self.groupResource
-    resource.resourceName = name
-    resource.configurationKeys = nil
-    var request = DescribeConfigsRequest()
-    request.resources = [resource]
     var result: [GroupSetting] = []
-    for described in try await broker.send(request, timeout: timeout).results {
+    for described in try await broker.send(DescribeConfigsRequest(group: name), timeout: timeout).results {
       try BrokerError.check(described.errorCode, described.errorMessage)
       result += described.configs.map {
         GroupSetting(

@@ -24,6 +24,9 @@ extension DescribeConfigsRequest {
     self.init(type: 4, names: [broker.map { "\($0)" } ?? ""], keys: keys)
   }
 
+  /// Asks for the settings of one group.
+  package init(group: String) { self.init(type: 32, names: [group], keys: nil) }
+
   private init(type: Int8, names: [String], keys: [String]?) {
     self.init()
     resources = names.map { name in
