@@ -491,7 +491,7 @@ let testParts: [[Target]] = [
         [
           "Broker", "BrokerProcess", "CommitLog", "Controller", "Metadata", "Partitions", "Machine", "BrokerMetrics",
           "PosixFiles", "Primitives", "ProcessResources", "Settings", "SimulatedMachine", "Wire", "Security", "Quorum",
-          "Tiering",
+          "Tiering", "Sharing",
         ]),
       tests(
         "NodeTests",

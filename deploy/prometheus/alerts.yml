@@ -412,6 +412,49 @@ groups:
             STOPPED means that the group has no members: start its consumers. STALLED means that it has members, but
             they make no progress: read their logs. streamsocial groups describe shows which partition and which member.
 
+      # A group's series may begin above zero, and increase() does not see that. So new series count, too.
+      - alert: RecordsGivenUp
+        expr: >-
+          count by(group) (
+            (increase(streamsocial_share_given_up_total{job="kafka"}[5m]) > 0
+              unless increase(streamsocial_share_dead_letters_total{job="kafka"}[5m]) > 0)
+            or
+            (streamsocial_share_given_up_total{job="kafka"} > 0
+              unless last_over_time(streamsocial_share_given_up_total{job="kafka"}[1h] offset 5m)
+              unless streamsocial_share_dead_letters_total{job="kafka"} > 0))
+        labels: {severity: warn}
+        annotations:
+          summary: 'Share group {{ $labels.group }} has given up records without a dead letter'
+          description: >-
+            They have reached the limit of deliveries. Read the workers' logs. To keep such records, set
+            errors.deadletterqueue.topic.name with streamsocial groups config.
+
+      - alert: RecordsDeletedUnfinished
+        expr: >-
+          count by(group) (
+            increase(streamsocial_share_lost_total{job="kafka"}[5m]) > 0
+            or
+            (streamsocial_share_lost_total{job="kafka"} > 0
+              unless last_over_time(streamsocial_share_lost_total{job="kafka"}[1h] offset 5m))
+            or
+            streamsocial_share_overtaken_records{job="streamsocial"} > 0)
+        labels: {severity: warn}
+        annotations:
+          summary: 'Retention or a deletion took records before share group {{ $labels.group }} had finished them'
+          description: >-
+            Start or add workers, or lengthen the retention of its topics. Delete the group if nobody needs it.
+            streamsocial groups describe shows its members and partitions.
+
+      - alert: DeadLettersFailing
+        expr: max by(group, reason) (streamsocial_share_dead_letters_failing{job="kafka"}) > 0
+        for: 30s
+        labels: {severity: warn}
+        annotations:
+          summary: 'Share group {{ $labels.group }} cannot write dead letters: {{ $labels.reason }}'
+          description: >-
+            The records that wait for their letters hold their partitions back. Mend the reason, or name another topic
+            with streamsocial groups config.
+
       - alert: LongTransaction
         expr: streamsocial_transaction_open_seconds{job="streamsocial"} > 30
         for: 10s

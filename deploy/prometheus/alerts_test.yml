@@ -938,3 +938,57 @@ tests:
       - eval_time: 6m
         expr: 'count by (severity) (ALERTS{alertname="EventsSetAside",alertstate="firing"})'
         exp_samples: []
+
+  # At 30 s three groups give records up. One writes dead letters, and one is scraped for the first time.
+  - name: Share groups give records up
+    interval: 5s
+    input_series:
+      - {series: 'streamsocial_share_given_up_total{job="kafka",group="mail"}', values: '0x5 2x80'}
+      - {series: 'streamsocial_share_dead_letters_total{job="kafka",group="mail"}', values: '0x86'}
+      - {series: 'streamsocial_share_given_up_total{job="kafka",group="careful"}', values: '0x5 2x80'}
+      - {series: 'streamsocial_share_dead_letters_total{job="kafka",group="careful"}', values: '0x5 2x80'}
+      - {series: 'streamsocial_share_given_up_total{job="kafka",group="new"}', values: '_x6 1x80'}
+      - {series: 'streamsocial_share_dead_letters_total{job="kafka",group="new"}', values: '_x6 0x80'}
+    promql_expr_test:
+      - eval_time: 25s
+        expr: 'count by (group) (ALERTS{alertname="RecordsGivenUp",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 50s
+        expr: 'count by (group) (ALERTS{alertname="RecordsGivenUp",alertstate="firing"})'
+        exp_samples: [{labels: '{group="mail"}', value: 1}, {labels: '{group="new"}', value: 1}]
+      - eval_time: 6m
+        expr: 'count by (group) (ALERTS{alertname="RecordsGivenUp",alertstate="firing"})'
+        exp_samples: []
+
+  # At 30 s retention overtakes a group with workers, and one without. The latter is deleted at 2 min.
+  - name: Retention overtakes share groups
+    interval: 5s
+    input_series:
+      - {series: 'streamsocial_share_lost_total{job="kafka",group="mail"}', values: '0x5 9x80'}
+      - {series: 'streamsocial_share_overtaken_records{job="streamsocial",group="idle"}', values: '0x5 9x17 stale'}
+    promql_expr_test:
+      - eval_time: 25s
+        expr: 'count by (group) (ALERTS{alertname="RecordsDeletedUnfinished",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 50s
+        expr: 'count by (group) (ALERTS{alertname="RecordsDeletedUnfinished",alertstate="firing"})'
+        exp_samples: [{labels: '{group="idle"}', value: 1}, {labels: '{group="mail"}', value: 1}]
+      - eval_time: 6m
+        expr: 'count by (group) (ALERTS{alertname="RecordsDeletedUnfinished",alertstate="firing"})'
+        exp_samples: []
+
+  # The topic for dead letters has no leader for a minute.
+  - name: Dead letters cannot be written
+    interval: 5s
+    input_series:
+      - {series: 'streamsocial_share_dead_letters_failing{job="kafka",group="mail",reason="dlq.mail-0 has no leader"}', values: '1x12 stale'}
+    promql_expr_test:
+      - eval_time: 20s
+        expr: 'count by (reason) (ALERTS{alertname="DeadLettersFailing",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 50s
+        expr: 'count by (reason) (ALERTS{alertname="DeadLettersFailing",alertstate="firing"})'
+        exp_samples: [{labels: '{reason="dlq.mail-0 has no leader"}', value: 1}]
+      - eval_time: 80s
+        expr: 'count by (reason) (ALERTS{alertname="DeadLettersFailing",alertstate="firing"})'
+        exp_samples: []

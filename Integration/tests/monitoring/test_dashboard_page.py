@@ -137,6 +137,20 @@ def test_a_broker_counts_once_it_takes_part_and_is_green_once_it_runs(browser):
         expect(page.locator("#tile-brokers")).to_have_attribute("data-tone", "bad")
 
 
+def test_share_groups_show_their_figures_or_that_they_are_unknown(browser: Browser) -> None:
+    window = {"topic": "jobs", "partition": 0, "member": "m1", "client": "resizer"}
+    figures = {"redeliveries": 8, "givenUp": 2, "deadLetters": 1, "lost": 0, "fullWindows": [window]}
+    group = {"type": "share", "progress": "OK", "since": 0, "members": 3}
+    groups = [group | {"name": "on-kafka"}, group | {"name": "ours", "lag": 5, "share": figures}]
+    with FakeDashboard("healthy", paced=False) as fake, browser.page(fake.address) as page:
+        expect(live(page).locator("#shares")).to_be_hidden()
+        altered(fake, "model", lambda model: model.update(groups=groups))
+        fake.step()
+        expect(page.locator("#shares-rows tr > *")).to_have_text(
+            ["on-kafka", "3", *"––––––", "ours", "3", "5", "8", "2", "1", "0", "full window: jobs-0 held by resizer (m1)"]
+        )
+
+
 def test_unknown_is_neither_zero_nor_green(browser):
     with FakeDashboard("unknown") as fake, browser.page(fake.address) as page:
         verdict(live(page), "Unknown")

@@ -198,6 +198,7 @@ def test_every_metric_of_the_alerts_is_served(prometheus, traffic, engine):
     names.remove("streamsocial_certificate_expiry_timestamp_seconds")  # It has samples only with TLS.
     names = {name for name in names if not name.startswith("streamsocial_mirror_")}  # See test_mirrors.py.
     names = {name for name in names if not name.startswith("streamsocial_bucket_")}  # See test_bucket.py.
+    names = {name for name in names if not name.startswith("streamsocial_share_")}  # See test_watching_queues.py.
     assert len(names) > 20
     all_answer(prometheus, (name for name in names if engine != "kafka" or not name.startswith(OURS_ALONE)))
 

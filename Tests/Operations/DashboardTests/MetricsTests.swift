@@ -35,6 +35,19 @@ struct MetricsTests {
       })
   }
 
+  @Test func overtakenRecordsCountOnlyWithoutWorkers() async throws {
+    let cases: [(String, Int, Int64?)] = [("idle", 0, 30), ("busy", 2, 30), ("unknown", 0, nil)]
+    let groups = cases.map { name, members, overtaken -> GroupView in
+      var group = GroupView(name: name, progress: .ok, since: 0)
+      group.members = members
+      group.overtaken = overtaken
+      return group
+    }
+    let name = "streamsocial_share_overtaken_records"
+    let lines = try await page(StandInSource.report(1), groups).filter { $0.hasPrefix(name) }
+    #expect(lines == [name + #"{group="idle"} 30"#, name + #"{group="busy"} 0"#])
+  }
+
   @Test func lagHasTheNamesOfKafkaExporter() async throws {
     var group = GroupView(name: "a\"\n", progress: .warn, since: 0)
     group.members = 2

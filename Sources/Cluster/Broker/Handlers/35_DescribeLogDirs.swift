@@ -17,6 +17,7 @@ final class LogsHandler {
   weak var backup: BackupRounds?
   var power: PowerWatch?
   var refusals: PeerRefusals?
+  var shares: ShareReporter?
   var store: (objects: any ObjectStore, address: String)?
 
   init(_ partitions: HostedPartitions, _ logDirectory: String, _ mirrors: Mirrors) {
@@ -40,11 +41,13 @@ final class LogsHandler {
       let search = SetAsideSearch(topics: topics, partitions, bucketAddress: store?.address)
       let powerReport = power?.report(partitions.data.cluster)
       let loginTrouble = refusals?.reason(at: partitions.data.turnBegan)
+      let shareReports = shares?.reports(for: context.access, at: partitions.data.turnBegan) ?? []
       return context.reply(of: (mirrors.reports, bucketReport)) { mirrors, bucket in
         var response = DescribeLogDirsResponse(mirrors: mirrors)
         response.bucket = bucket
         response.power = powerReport
         response.loginTrouble = loginTrouble
+        response.report(shares: shareReports)
         if let search { response.results = search.results() }
         return response
       }

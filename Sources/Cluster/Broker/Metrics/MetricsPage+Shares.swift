@@ -24,5 +24,10 @@ extension MetricsPage {
       page.metric("streamsocial_share_" + figure.name, figure.isCounter ? .counter : .gauge, figure.help)
       for group in data.shares { page.sample(figure.value(group), PrometheusLabels("group", group.group)) }
     }
+    page.metric("streamsocial_share_dead_letters_failing", .gauge, "1 while its dead letters cannot be written.")
+    for group in data.shares {
+      guard let reason = group.letterTrouble else { continue }
+      page.sample(1, PrometheusLabels("group", group.group).adding("reason", reason))
+    }
   }
 }

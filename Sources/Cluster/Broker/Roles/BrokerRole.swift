@@ -65,6 +65,7 @@ final class BrokerRole: @unchecked Sendable {
     handlers.logs.backup = backup
     handlers.logs.power = power
     handlers.logs.refusals = refusals
+    handlers.logs.shares = ShareReporter(handlers.shareFetch)
     handlers.logs.store = machine.bucket.map { ($0, configuration.bucket?.url ?? "") }
     server = RequestServer(loop, configuration, cluster, isForClients: true, log: log) { $0.clients?(handlers) }
     // A long poll would otherwise stay until its time is up.

@@ -30,6 +30,7 @@ struct MonitorMetrics {
     writeAlerts(&page)
     leftOut.topicPartitions = writeTopics(&page)
     writeGroups(&page, &leftOut)
+    writeShareGroups(&page)
     writeTransactions(&page)
     writeConsumers(&page)
     writePlatform(&page)

@@ -11,6 +11,7 @@ import { showGroups } from "./groups.js";
 import { showMoves, showRacks } from "./growth.js";
 import { startMachine } from "./machine.js";
 import { showMirrors } from "./mirrors.js";
+import { showShares } from "./shares.js";
 import { partitionsThemeChanged, showPartitions, showPartitionsAge, startPartitions } from "./partitions.js";
 import { showRemedy } from "./remedy.js";
 import { Stream } from "./stream.js";
@@ -91,6 +92,7 @@ function showAll() {
     () => showConsumers(model),
     () => showMirrors(model),
     () => showGroups(model, about, now),
+    () => showShares(model),
     () => showAlerts(about, now),
     () => showRemedy(model, now),
     () => showTopics(model, about),

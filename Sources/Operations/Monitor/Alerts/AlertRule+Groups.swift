@@ -15,6 +15,12 @@ extension AlertRule {
     groups(context) { group in
       guard group.progress == .stalled else { return group.progress == .unknown ? .unknown() : .well() }
       let waiting = context.model.transactions?.isEmpty == false ? "it may wait behind an open transaction, or " : ""
+      if group.isShareGroup {
+        let window = group.share?.fullWindows.first.map { "; full window: \($0.text)" } ?? ""
+        return .bad(
+          nil, "\(title(group)) has members and finishes nothing in a partition\(behind(group))\(window)",
+          waiting + "a worker may hang, or renew its lock on a record again and again: " + describe(group, context))
+      }
       return .bad(
         nil, "\(title(group)) has members and commits nothing new\(behind(group))",
         waiting + "a consumer may hang, or cannot handle an event; look at the partition that does not move: "
@@ -28,9 +34,10 @@ extension AlertRule {
       if group.progress == .stopped || group.progress == .stalled { return .well() }
       guard let age = group.lagMilliseconds, let trend = group.lagTrendPerSecond else { return .unknown() }
       guard age > context.settings.lagMilliseconds, trend > 0 else { return .well() }
+      let more = group.isShareGroup ? "add workers" : "add consumers, up to one for each partition"
       return .bad(
         nil, "\(title(group)) falls behind by \(Text.number(trend, digits: 0)) events a second\(behind(group))",
-        "add consumers, up to one for each partition, or make them faster: " + describe(group, context))
+        "\(more), or make them faster: " + describe(group, context))
     }
   }
 

@@ -1,6 +1,7 @@
 import KafkaClient
 import Primitives
 import Wire
+import WireQuestions
 
 extension BrokerProbe {
   /// The largest number of groups to follow for each broker.
@@ -16,16 +17,17 @@ extension BrokerProbe {
     }
     let listed = answer.groups.sorted { $0.groupId < $1.groupId }.prefix(Self.groupsMax)
     guard !listed.isEmpty else { return ([], 0) }
-    let names = listed.map(\.groupId)
+    // `ShareWatch` asks for the positions of share groups.
+    let names = listed.filter { !$0.isShareGroup }.map(\.groupId)
     let described = try await descriptions(of: Array(listed), by: deadline)
-    let positions = try await positions(of: names, by: deadline)
+    let positions = names.isEmpty ? [:] : try await positions(of: names, by: deadline)
     let groups = listed.map { Self.group($0, described[$0.groupId], positions[$0.groupId], coordinator: id) }
     return (groups, answer.groups.count - listed.count)
   }
 
   typealias Membership = (state: String, members: [GroupDescription.Member])
 
-  /// Each protocol has its own request. Share groups and streams groups are missing, as are those with errors.
+  /// Each protocol has its own request. Streams groups are missing, as are those with errors.
   private func descriptions(
     of listed: [ListGroupsResponse.ListedGroup], by deadline: ContinuousClock.Instant
   ) async throws(BrokerError) -> [String: Membership] {
@@ -41,6 +43,18 @@ extension BrokerProbe {
     if !consumer.groupIds.isEmpty {
       for group in try await send(consumer, timeout: Self.left(until: deadline)).groups where group.errorCode == 0 {
         result[group.groupId] = (group.groupState, group.members.map { .init($0) })
+      }
+    }
+    var share = ShareGroupDescribeRequest()
+    share.groupIds = listed.filter(\.isShareGroup).map(\.groupId)
+    if !share.groupIds.isEmpty {
+      do throws(BrokerError) {
+        for group in try await send(share, timeout: Self.left(until: deadline)).groups where group.errorCode == 0 {
+          result[group.groupId] = (group.groupState, group.members.map { .init($0) })
+        }
+      } catch {
+        // Apache Kafka 4.0 has only an early version of this request.
+        guard case .unsupported = error else { throw error }
       }
     }
     return result
@@ -65,7 +79,8 @@ extension BrokerProbe {
         return .init(
           topic: position.topic, partition: position.partition, committed: position.committed, member: owner?.member,
           client: owner?.client)
-      }, type: listed.type)
+      }, type: listed.type,
+      clients: Dictionary((listed.isShareGroup ? known?.members ?? [] : []).map { ($0.id, $0.clientID) }) { $1 })
   }
 
   /// Positions by group. Groups with unknown positions are missing.

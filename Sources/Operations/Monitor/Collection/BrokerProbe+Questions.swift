@@ -132,7 +132,7 @@ extension BrokerProbe {
   private func replicationFactors(by deadline: ContinuousClock.Instant) async throws(BrokerError) -> [String: Int] {
     let keys = [
       "default.replication.factor", "offsets.topic.replication.factor", "auto.create.topics.enable",
-      "transaction.state.log.replication.factor",
+      "transaction.state.log.replication.factor", "share.coordinator.state.topic.replication.factor",
     ]
     let request = DescribeConfigsRequest(broker: id, keys: keys)
     let settings = try await send(request, timeout: Self.left(until: deadline)).results.flatMap(\.configs)

@@ -54,6 +54,7 @@ actor ClusterCollector {
   private let platform: PlatformCollector
   private let controllers: ControllerCertificates
   private let transactions = TransactionWatch()
+  private let shares = ShareWatch()
   private let growth = GrowthWatch()
   private var replicationFactors: [String: Int] = [:]
   private var pace: Pace { Pace(brokers: probes.count) }
@@ -107,6 +108,9 @@ actor ClusterCollector {
       await replaceMetadata(&observation, by: teller, within: share)
       wantsAnother = wantsAnother || observation.metadata != told
     }
+    let sharePositions = Task { [shares, observation] in
+      await shares.positions(in: observation, by: max(deadline, .now + share))
+    }
     observation = await MirrorWatch.complete(observation, probes: probes, by: deadline)
     observation.syncRules = syncRules
     observation = await transactions.complete(observation, probes: probes, isOnlyLook: confirms, by: deadline)
@@ -122,6 +126,7 @@ actor ClusterCollector {
     observation = await growth.complete(observation)
     for id in observation.outsiders where probes.removeValue(forKey: id) === lastAnswering { lastAnswering = nil }
     if let metadata = observation.metadata { await farewells.update(metadata, observation.extents ?? []) }
+    observation.note(await sharePositions.value)
     observation.at = now()
     return observation
   }

@@ -2,7 +2,7 @@ import KafkaClient
 import Redundancy
 import Wire
 
-/// Asks the brokers about their mirrors, their bucket, power cuts and their own logins.
+/// Asks the brokers about their mirrors, their bucket, power cuts, share groups and their own logins.
 enum MirrorWatch {
   /// Adds their answers. The mirrors and the bucket are nil if there are none, or if no broker answers.
   static func complete(
@@ -20,6 +20,8 @@ enum MirrorWatch {
     }
     observation.bucket = BucketView(buckets, areAll: areLeadersAsked == true && buckets.count == asked.count)
     observation.power = responses.compactMapValues(\.power)
+    let shares = responses.compactMapValues(\.shares)
+    observation.shares = !asked.isEmpty && shares.count == asked.count ? shares : nil
     observation.loginTroubles = responses.compactMapValues(\.loginTrouble)
     return observation
   }

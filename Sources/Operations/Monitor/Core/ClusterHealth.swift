@@ -98,6 +98,7 @@ public struct ClusterHealth: Sendable {
     model.traffic = traffic.view(observation, model.topics)
     model.groups = groupProgress.observe(
       observation.groups ?? [], isComplete: observation.groupsAreComplete, extents: observation.extents, at: at)
+    model.groups = observation.completing(model.groups)
     model.mirrors = observation.mirrors
     model.bucket = observation.bucket
     model.transactions = heldReaders.observe(observation.transactions, at: at)

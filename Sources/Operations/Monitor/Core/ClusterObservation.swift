@@ -40,18 +40,24 @@ public struct ClusterObservation: Sendable, Equatable {
       public var client: String?
       /// The number of offsets from `committed` on that have only markers and aborted records.
       public var hidden: Int64 = 0
+      /// Only for a share group, whose `committed` is its start: the unfinished records. Nil if unknown.
+      public var lag: Int64?
     }
 
     public var name: String
     /// Kafka's name of the state. Nil if the coordinator did not return it.
     public var state: String?
     public var coordinator: Int32?
-    /// Nil if the coordinator did not return it, for example for share groups.
+    /// Nil if the coordinator did not return it, for example for streams groups.
     public var members: Int?
     /// The committed offsets. Nil if the coordinator did not return them.
     public var positions: [Position]?
     /// The protocol, such as `classic` or `consumer`.
     public var type: String?
+    /// Where a share group has not begun.
+    var partitionsWithoutStart: [ClusterHealth.TopicPartition] = []
+    /// The client ids of a share group's members, by member id.
+    var clients: [String: String] = [:]
   }
 
   /// A broker's log directories (DescribeLogDirs).
@@ -154,6 +160,8 @@ public struct ClusterObservation: Sendable, Equatable {
   public var bucket: BucketView?
   /// By broker. Apache Kafka reports none.
   var power: [Int32: PowerReport] = [:]
+  /// By broker. Nil unless all that answer have reported; Apache Kafka never does.
+  var shares: [Int32: [ShareReport]]?
   /// Why brokers cannot log in to other nodes.
   var loginTroubles: [Int32: String] = [:]
   /// By topic.

@@ -1,3 +1,5 @@
+import Primitives
+
 /// Follows the consumer groups: their lag in events and time, its trend, and a verdict that depends on progress and not
 /// on a limit.
 ///
@@ -15,9 +17,13 @@
 ///
 /// Burrow's window is the last ten commits of a partition. A group has stopped if it has not committed for longer than
 /// these took. So a group that commits every minute does not count as stopped after 15 seconds.
+///
+/// A share group's start takes the place of a commit. One slow record holds it, so a falling lag is progress, too.
 public struct GroupProgress: Sendable {
   static let window: Int64 = 60_000
   static let stillness: Int64 = 15_000
+  /// The same for a share group: the longest time for which brokers allow a lock by default.
+  static let shareStillness: Int64 = 60_000
   /// After this many commits, a group counts as working steadily.
   static let steadyMoves = 3
   /// How many commits show the usual pace of a partition, as in Burrow.
@@ -29,6 +35,8 @@ public struct GroupProgress: Sendable {
   /// If all coordinators answer and none returns a group, it is removed after this time. Milliseconds.
   static let absentAfter: Int64 = 10_000
 
+  private typealias Place = ClusterHealth.TopicPartition
+
   struct Sample: Sendable {
     var at: Int64
     var committed: Int64
@@ -39,6 +47,7 @@ public struct GroupProgress: Sendable {
     var samples: [Sample] = []
     var committedSince: Int64
     var committed: Int64
+    var leastStillness = GroupProgress.stillness
     /// The times when its commits moved, the latest last, at most `movesMax`.
     var moves: [Int64] = []
   }
@@ -68,7 +77,9 @@ public struct GroupProgress: Sendable {
     if let extents, ends.count > 2 * extents.count + 100 {
       ends = ends.filter { at - $0.value.askedAt <= Self.forgetAfter }
     }
-    for group in observed { observe(group, at: at) }
+    let mayBeEmpty = observed.contains { !$0.partitionsWithoutStart.isEmpty } ? extents ?? [] : []
+    let empty = Set(mayBeEmpty.filter { $0.start == $0.end }.map { Place(topic: $0.topic, partition: $0.partition) })
+    for group in observed { observe(group, emptyLogs: empty, at: at) }
     let seen = Set(observed.map(\.name))
     for name in groups.keys.sorted() where !seen.contains(name) {
       guard var memory = groups[name] else { continue }
@@ -90,7 +101,7 @@ public struct GroupProgress: Sendable {
 
   func group(named name: String) -> GroupView? { groups[name]?.view }
 
-  private mutating func observe(_ group: ClusterObservation.Group, at: Int64) {
+  private mutating func observe(_ group: ClusterObservation.Group, emptyLogs: Set<Place>, at: Int64) {
     var memory =
       groups[group.name]
       ?? Memory(
@@ -106,17 +117,20 @@ public struct GroupProgress: Sendable {
       return
     }
     var view = GroupView(
-      name: group.name, progress: positions.isEmpty ? .unknown : .ok, since: memory.view.since)
+      name: group.name, progress: .ok, since: memory.view.since)
     view.type = group.type
     view.state = group.state
     view.coordinator = group.coordinator
     view.members = group.members
     view.committedPartitions = positions.count
     var partitions: [GroupView.Partition] = []
-    var lag: Int64? = positions.isEmpty ? nil : 0
-    var oldest: Double? = positions.isEmpty ? nil : 0
-    var trend: Double? = positions.isEmpty ? nil : 0
-    var clear: Double? = positions.isEmpty ? nil : 0
+    // Where a share group has no start, nobody knows which records wait for it.
+    let isUnknown = positions.isEmpty || !emptyLogs.isSuperset(of: group.partitionsWithoutStart)
+    if isUnknown { view.progress = .unknown }
+    var lag: Int64? = isUnknown ? nil : 0
+    var oldest: Double? = isUnknown ? nil : 0
+    var trend: Double? = isUnknown ? nil : 0
+    var clear: Double? = isUnknown ? nil : 0
     var tracks: [ClusterHealth.TopicPartition: Track] = [:]
     for position in positions {
       let key = ClusterHealth.TopicPartition(topic: position.topic, partition: position.partition)
@@ -125,21 +139,22 @@ public struct GroupProgress: Sendable {
       partition.member = position.member
       partition.client = position.client
       var track = memory.tracks[key] ?? Track(committedSince: at, committed: position.committed)
-      if position.committed != track.committed {
+      if group.isShareGroup { track.leastStillness = Self.shareStillness }
+      if position.committed != track.committed || position.lag ?? .max < track.samples.last?.lag ?? 0 {
         track.committed = position.committed
         track.committedSince = at
         track.moves.append(at)
         if track.moves.count > Self.movesMax { track.moves.removeFirst() }
       }
-      if let history = ends[key], let end = history.latest(at: at) {
+      if let history = ends[key], let end = history.latest(at: at), position.lag != nil || !group.isShareGroup {
         partition.end = end
         let next = position.committed + position.hidden
-        let behind = max(0, end - next)
+        let behind = position.lag ?? max(0, end - next)
         partition.lag = behind
-        partition.lagMilliseconds = history.age(of: next, at: at)
+        partition.lagMilliseconds = behind == 0 ? 0 : history.age(of: next, at: at)
         track.note(Sample(at: at, committed: position.committed, lag: behind))
         partition.progress = track.progress(hasMembers: group.hasMembers, at: at)
-        lag = lag.map { $0 + behind }
+        lag = lag.map { $0.adding(clamping: behind) }
         oldest = oldest.flatMap { old in partition.lagMilliseconds.map { max(old, $0) } }
         let slope = track.trend
         trend = trend.flatMap { sum in slope.map { sum + $0 } }
@@ -186,8 +201,8 @@ extension GroupProgress.Track {
 
   /// The longest usual time without a commit for this partition. Milliseconds.
   private var stillness: Int64 {
-    guard let first = moves.first, let last = moves.last else { return GroupProgress.stillness }
-    return min(max(GroupProgress.stillness, last - first), GroupProgress.stillnessMax)
+    guard let first = moves.first, let last = moves.last else { return leastStillness }
+    return min(max(leastStillness, last - first), GroupProgress.stillnessMax)
   }
 
   /// `hasMembers` is nil if unknown.

@@ -31,6 +31,9 @@ extension Judgement {
     if !metadata.topics.contains(where: { $0.name == Admin.transactionsTopic }) {
       needs.append(("transaction.state.log.replication.factor", "transactions cannot work"))
     }
+    if !metadata.topics.contains(where: { $0.name == Admin.shareStatesTopic }) {
+      needs.append(("share.coordinator.state.topic.replication.factor", "share groups cannot work"))
+    }
     return needs.compactMap { setting, consequence in
       guard let factor = facts.observation.replicationFactors[setting], factor > brokers else { return nil }
       return Finding(

@@ -1,4 +1,6 @@
-/// A consumer group: its lag, the trend, and when it will have caught up.
+import KafkaClient
+
+/// A consumer group or a share group: its lag, the trend, and when it will have caught up.
 public struct GroupView: Codable, Sendable, Equatable {
   /// The verdict, as in Burrow: it depends on the trend of commits and lag over a window, and not on a limit for the
   /// lag.
@@ -18,7 +20,7 @@ public struct GroupView: Codable, Sendable, Equatable {
   }
 
   public var name: String
-  /// The protocol: `classic` or `consumer`. Apache Kafka also has `share` and `streams`.
+  /// The protocol: `classic`, `consumer` or `share`. Apache Kafka also has `streams`.
   public var type: String?
   /// Kafka's state: Stable, Empty or Dead; PreparingRebalance or CompletingRebalance if it is classic; Assigning or
   /// Reconciling otherwise.
@@ -41,10 +43,15 @@ public struct GroupView: Codable, Sendable, Equatable {
   public var since: Int64
   /// Sorted by topic and partition. Absent in the model, present in `/api/v1/groups/{name}`.
   public var partitions: [Partition]?
+  /// Only for a share group, and only in the model. Apache Kafka does not report this.
+  public var share: ShareView?
+  /// Only for a share group, and only in the model: its unfinished offsets below the logs' starts, at most.
+  public var overtaken: Int64?
 
   public struct Partition: Codable, Sendable, Equatable {
     public var topic: String
     public var partition: Int32
+    /// For a share group, the first unfinished offset.
     public var committed: Int64?
     public var end: Int64?
     public var lag: Int64?
@@ -56,4 +63,5 @@ public struct GroupView: Codable, Sendable, Equatable {
 
   /// Whether its position is unknown, because its coordinator did not answer.
   var isSilent: Bool { committedPartitions == nil }
+  var isShareGroup: Bool { type == GroupDescription.shareType || share != nil }
 }

@@ -63,7 +63,7 @@ public struct StatusReport: Sendable {
       ("reasons", model.verdict.reasons.filter { $0.severity > .info }.map(\.text).json),
       ("sentence", model.verdict.sentence.json), ("failures_tolerated", model.tolerance.failures.json),
       ("controller", (model.controller.id ?? -1).json), ("dashboard_url", dashboardURL.json),
-      ("brokers", brokers.json), ("topics", topics.json),
+      ("brokers", brokers.json), ("topics", topics.json), ("share_groups", Self.shareGroups(model)),
     ] + Self.growthMembers(model) + Self.copyMembers(model)
   }
 
@@ -73,7 +73,7 @@ public struct StatusReport: Sendable {
     let word = Terminal.styled(verdict.word.rawValue.uppercased(), TopScreen.look(verdict.word).style, when: coloured)
     let tables = [
       GrowthTable.racks(model, withRates: false)?.text, brokerTable(), GrowthTable.controllers(model)?.text,
-      GrowthTable.mirrors(model)?.text, model.bucket?.line,
+      GrowthTable.mirrors(model)?.text, model.bucket?.line, GrowthTable.shareGroups(model, most: 12)?.text,
     ]
     var lines = [word + verdict.sentence.drop { $0 != ":" }] + tables.compactMap { $0 }.flatMap { ["", $0] }
     lines += ["", "\(topics.count) topics, \(partitions.count) partitions"]

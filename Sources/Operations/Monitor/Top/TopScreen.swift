@@ -47,7 +47,8 @@ public struct TopScreen: Sendable {
       if height - lines.count > 14, let table = GrowthTable.moves(moves) { lines += table.lines(width: width) }
     }
     let alerts = alerts(report.alerts, at: model.at)
-    let groups = groups(model)
+    let shares = GrowthTable.shareGroups(model, most: 5).map { $0.lines(width: width) + [TopText()] } ?? []
+    let groups = shares + groups(model)
     let left = height - lines.count
     // Alerts get at least two thirds of the space, and all space that groups do not need.
     let forAlerts = max(left * 2 / 3, left - groups.count - 1)

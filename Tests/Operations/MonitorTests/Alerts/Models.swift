@@ -38,6 +38,7 @@ enum Models {
       return probe
     }
     var group = GroupView(name: "analytics", progress: .ok, since: start)
+    group.type = "classic"
     group.lag = 3
     group.lagMilliseconds = 20
     group.lagTrendPerSecond = 0
@@ -188,6 +189,22 @@ enum Models {
       $0.groups[0].lagTrendPerSecond = 250
     } unknown: {
       $0.groups[0].lagMilliseconds = nil
+    },
+    Trouble("RecordsGivenUp", "group analytics", says: "has given up 2 records without a dead letter") {
+      $0.groups[0].share = ShareView(recentlyDropped: 2)
+    } unknown: {
+      $0.groups[0].type = "share"
+    },
+    Trouble("RecordsDeletedUnfinished", "group analytics", says: "took up to 40 records") {
+      $0.groups[0].share = ShareView(recentlyLost: 40)
+    } unknown: {
+      $0.groups[0].type = "share"
+      $0.groups[0].members = nil
+    },
+    Trouble("DeadLettersFailing", "group analytics", says: "of 1 record: dlq.jobs-0 has no leader") {
+      $0.groups[0].share = ShareView(waitingLetters: 1, letterTrouble: "dlq.jobs-0 has no leader")
+    } unknown: {
+      $0.groups[0].type = "share"
     },
     Trouble("MirrorStopped", "mirror east", says: "posts-2 has records that the source lacks") {
       let troubles = ["posts-2 has records that the source lacks"]

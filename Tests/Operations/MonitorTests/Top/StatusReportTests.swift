@@ -24,7 +24,7 @@ struct StatusReportTests {
     let members = report(local: [first]).members(dashboardURL: nil)
     let names = "verdict reasons sentence failures_tolerated controller dashboard_url brokers topics"
     let later =
-      " racks rack_failures_tolerated voters controllers moves"
+      " share_groups racks rack_failures_tolerated voters controllers moves"
       + " mirrors lost_replicas topics_without_spare machine_failures_tolerated one_machine unsynced_topics power_cut"
     #expect(members.map(\.0).joined(separator: " ") == names + later)
     let json = JSON.object(members)

@@ -1,0 +1,60 @@
+import Primitives
+
+/// Rules about the records that a share group does not finish.
+extension AlertRule {
+  static func recordsGivenUp(_ context: Context) -> [Finding]? {
+    shareGroups(context) { group in
+      guard let dropped = group.share?.recentlyDropped else { return .unknown() }
+      guard dropped > 0 else { return .well() }
+      return .bad(
+        nil, "\(title(group)) has given up \(records(dropped)) without a dead letter",
+        "read its workers' logs. To keep such records, name a topic for dead letters: "
+          + command("config", group, context, " errors.deadletterqueue.topic.name=dlq.NAME"))
+    }
+  }
+
+  static func recordsDeletedUnfinished(_ context: Context) -> [Finding]? {
+    shareGroups(context) { group in
+      // The brokers count such records only when a worker comes to them.
+      let overtaken = group.members == 0 ? group.overtaken : group.members.map { _ in 0 }
+      let lost = (group.share?.recentlyLost ?? 0).adding(clamping: overtaken ?? 0)
+      guard lost > 0 else { return overtaken == nil ? .unknown() : .well() }
+      let advice =
+        overtaken ?? 0 > 0
+        ? "start its workers, or delete the group if nobody needs it" : "add workers, if it was behind"
+      return .bad(
+        nil, "retention or a deletion took up to \(records(lost)) before \(title(group)) had finished them",
+        "\(advice), and check the retention of its topics: \(command("describe", group, context))")
+    }
+  }
+
+  static func deadLettersFailing(_ context: Context) -> [Finding]? {
+    shareGroups(context) { group in
+      guard let share = group.share else { return .unknown() }
+      guard let reason = share.letterTrouble else { return .well() }
+      return .bad(
+        nil,
+        "\(title(group)) cannot write the dead letters of \(records(share.waitingLetters)): \(Phrase.clean(reason))",
+        "these records hold their partitions back until you mend that, or name another topic: "
+          + command("config", group, context))
+    }
+  }
+
+  /// A finding for each group that is or may be a share group. Nil while the cluster does not answer.
+  private static func shareGroups(_ context: Context, _ finding: (GroupView) -> Finding) -> [Finding]? {
+    guard context.model.verdict.word != .unknown else { return nil }
+    return context.model.groups.filter { $0.isShareGroup || $0.type == nil }.map { group in
+      var result = finding(group)
+      result.subject = "group \(group.name)"
+      return result
+    }
+  }
+
+  private static func title(_ group: GroupView) -> String { "share group \(Phrase.clean(group.name))" }
+
+  private static func records(_ count: Int64) -> String { Phrase.count(Int(clamping: count), "record") }
+
+  private static func command(_ verb: String, _ group: GroupView, _ context: Context, _ rest: String = "") -> String {
+    context.command("groups \(verb) \(Phrase.word(Phrase.clean(group.name)))\(rest)")
+  }
+}
