@@ -43,7 +43,8 @@ def test_the_documented_program_builds_and_runs(cluster, tmp_path):
     assert wrote == ["ada", "bob", "ada"]
     assert sorted(lines[4:7]) == ["ada: hello", "ada: well, thanks", "bob: how are you?"]
     assert lines.index("ada: hello") < lines.index("ada: well, thanks")
-    assert lines[7:] == ["printed 3 letters", "29 characters in 3 letters", "answered 3 letters", "no letters are left"]
+    assert lines[7:10] == ["printed 3 letters", "29 characters in 3 letters", "answered 3 letters"]
+    assert lines[10:] == ["delivered 3 letters", "no letters are left"]
     answers = cluster.command("consume", "answers", "-e", "--values", "-b", cluster.bootstrap).stdout.splitlines()
     assert sorted(answers) == ["re: hello", "re: how are you?", "re: well, thanks"]
 

@@ -1,3 +1,4 @@
+import CommandLineTool
 import KafkaClient
 import Libc
 import Synchronization
@@ -23,8 +24,8 @@ public final class ChildProcess: Sendable {
     public var arguments: [String]
     /// Added to our own environment.
     public var environment: [(name: String, value: String)]
-    /// Standard output and error are appended to this file.
-    public var outputFile: String
+    /// Standard output and error are appended to this file. Without one, they are the same as ours.
+    public var outputFile: String?
     /// Whether standard input is a pipe from us; it closes when we end, in whatever way. Otherwise `/dev/null`.
     public var hasInputPipe: Bool
     /// Whether it gets its own session, without a terminal and its signals.
@@ -34,7 +35,7 @@ public final class ChildProcess: Sendable {
 
     public init(
       _ executable: String, _ arguments: [String], environment: [(name: String, value: String)] = [],
-      outputFile: String, hasInputPipe: Bool = false, isDetached: Bool = false
+      outputFile: String?, hasInputPipe: Bool = false, isDetached: Bool = false
     ) {
       self.executable = executable
       self.arguments = arguments
@@ -84,6 +85,19 @@ public final class ChildProcess: Sendable {
     state.withLock { $0.exit == nil && kill(processID, signal) == 0 }
   }
 
+  /// Sends a signal to the process and its children, unless it has already ended.
+  public func sendToGroup(_ signal: Int32) { state.withLock { if $0.exit == nil { kill(-processID, signal) } } }
+
+  /// Writes these bytes to its standard input and closes it, without waiting. The caller must ignore SIGPIPE.
+  public func finishInput(with bytes: [UInt8]) {
+    let input = state.withLock { exchange(&$0.input, with: -1) }
+    guard input >= 0 else { return }
+    WorkerThread.start {
+      Terminal.write(bytes, to: input)
+      close(input)
+    }
+  }
+
   /// Closes its standard input, as also happens when we end. This tells the process that its supervisor is gone.
   public func closeInput() {
     state.withLock { state in
@@ -129,8 +143,10 @@ public final class ChildProcess: Sendable {
     } else {
       posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
     }
-    posix_spawn_file_actions_addopen(&actions, 1, command.outputFile, O_WRONLY | O_CREAT | O_APPEND, 0o644)
-    posix_spawn_file_actions_adddup2(&actions, 1, 2)
+    if let file = command.outputFile {
+      posix_spawn_file_actions_addopen(&actions, 1, file, O_WRONLY | O_CREAT | O_APPEND, 0o644)
+      posix_spawn_file_actions_adddup2(&actions, 1, 2)
+    }
 
     // The child inherits no blocked signals, and does not get the terminal's Ctrl-C, because we tell it when to end.
     posix_spawnattr_init(&attributes)
@@ -157,7 +173,7 @@ public final class ChildProcess: Sendable {
       if input[1] >= 0 { close(input[1]) }
       throw ClusterError(
         .environment,
-        "cannot start \(command.executable) with its output in \(command.outputFile): "
+        "cannot start \(command.executable)\(command.outputFile.map { " with its output in \($0)" } ?? ""): "
           + errorText(failure))
     }
     // On Linux this reaches only the first thread, but the others start later and inherit it. 0 is `PRIO_PROCESS`.

@@ -17,6 +17,8 @@ public struct RecordFields: Sendable {
   public var logStartOffset: Int64 = -1
   public var lastStableOffset: Int64 = -1
   public var highWatermark: Int64 = -1
+  /// Only a share group counts deliveries.
+  public var deliveryCount: Int?
 
   public init() {}
 }

@@ -18,6 +18,7 @@ package enum RecordJSON {
       ("offset", .integer(Int(record.offset))), ("timestamp", .integer(Int(record.timestamp ?? -1))),
       member("key", record.key), member("value", record.value),
     ]
+    if let count = record.deliveryCount { members.append(("delivery_count", .integer(count))) }
     if !record.headers.isEmpty {
       // A list, because a name can appear twice, and the order matters.
       members.append(
@@ -50,7 +51,7 @@ package enum RecordJSON {
         }
         if time >= 0 { record.timestamp = Int64(time) }
       // `consume` prints these, too. Here the command decides the topic, and the broker the offset.
-      case "topic": break
+      case "topic", "delivery_count": break
       case "offset": record.offset = Int64(value.integer ?? -1)
       case "saved_topic": throw RecordInputError(reason: "this is a saved topic, which `topics restore` reads")
       case "transaction_of_producer", "commit_of_producer":

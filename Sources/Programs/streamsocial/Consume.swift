@@ -24,6 +24,10 @@ enum Consume {
   ).alsoCalled("--exit")
   static let group = Option.text(
     "group", short: "g", "GROUP", help: "Read as a member of this group, and commit the offsets of printed records")
+  static let shareGroup = Option.text(
+    "share-group", "GROUP", help: "Be a worker of this share group, and accept each record when it is printed")
+  static let exec = Option.text(
+    "exec", "COMMAND", help: "With --share-group: run this shell command for each record instead of printing it")
   /// Kafka's own name for `--offset start`.
   static let fromBeginning = Option.flag("from-beginning", help: "").hidden()
 
@@ -35,12 +39,19 @@ enum Consume {
       (ms), key, value and, if there are any, headers. Keys and values that are not UTF-8 are in key_base64 and
       value_base64. Ctrl-C ends it. For a backup, use `topics save`.
 
+      With --share-group, any number of workers share the records, and JSON has their delivery_count. A new group begins
+      with the oldest record, unless you give --offset end. Its share.isolation.level decides about transactions.
+      --exec gives its command the value as standard input, and RECORD_TOPIC, RECORD_PARTITION, RECORD_OFFSET,
+      RECORD_KEY (if it is text), RECORD_KEY_BASE64 and RECORD_DELIVERY_COUNT. The record stays locked while it runs.
+      Exit code 0 accepts the record, \(JobCommand.rejectingCode) rejects it, and any other releases it for another attempt. 126 and 127 (the
+      shell cannot run a program) also stop the worker. Ctrl-C ends the command, and releases its record.
+
       \(RecordFormat.help)
       """,
     positionals: [Topics.name],
     options: [
       offset.spec, format.spec, keyDelimiter.spec, values.spec, partitions.spec, number.spec, exitAtEnd.spec,
-      group.spec, fromBeginning.spec,
+      group.spec, shareGroup.spec, exec.spec, fromBeginning.spec,
     ] + SharedOptions.connection,
     examples: [
       Example("streamsocial consume posts", "new records, as they arrive"),
@@ -49,9 +60,17 @@ enum Consume {
       Example("streamsocial consume posts -p 0 -o 0:3 -e", "offsets 0, 1 and 2 of partition 0"),
       Example("streamsocial consume posts -o @-1h -f '%d{strftime[%T]} %p/%o %k: %v\\n'", "the last hour, as text"),
       Example("streamsocial consume posts -g readers", "continues where the group stopped"),
+      Example("streamsocial consume mails --share-group mailers --exec ./send-mail", "one of many workers of a queue"),
     ]
   ) { arguments in
     var printer = try Printer(arguments)
+    if arguments.has(shareGroup) {
+      try await ShareLoop(arguments, printer).run()
+      return .success
+    }
+    guard !arguments.has(exec) else {
+      throw UsageError("--exec needs --share-group, which remembers the finished records", path: arguments.path)
+    }
     if arguments.has(group) {
       try await consumeAsMember(arguments, &printer)
       return .success
@@ -136,7 +155,7 @@ enum Consume {
   /// Prints records until the wanted number is reached.
   struct Printer: Sendable {
     private let format: RecordFormat?
-    private var left: Int
+    private(set) var left: Int
     private var printed = 0
     var isJSON: Bool { format == nil }
 
@@ -162,6 +181,11 @@ enum Consume {
 
     /// Throws `Enough` after the last wanted record.
     mutating func print(_ records: some Sequence<RecordFields>) throws {
+      guard try Self.write(text(of: records)), left > 0 else { throw Enough() }
+    }
+
+    /// Counts these records as printed.
+    mutating func text(of records: some Sequence<RecordFields>) -> [UInt8] {
       var out: [UInt8] = []
       for record in records where left > 0 {
         left -= 1
@@ -173,11 +197,14 @@ enum Consume {
           out.append(0x0A)
         }
       }
-      guard Terminal.write(out, to: 1) else {
-        if errno == EPIPE { throw Enough() }
-        throw ClusterError(.system, "cannot write the records: \(errorText())")
-      }
-      guard left > 0 else { throw Enough() }
+      return out
+    }
+
+    /// False if the reader of our output has gone.
+    static func write(_ text: [UInt8]) throws -> Bool {
+      if Terminal.write(text, to: 1) { return true }
+      if errno == EPIPE { return false }
+      throw ClusterError(.system, "cannot write the records: \(errorText())")
     }
   }
 }

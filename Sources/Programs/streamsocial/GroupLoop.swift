@@ -52,13 +52,9 @@ struct GroupLoop: Sendable {
       switch event {
       case .record(let record):
         ended.remove(record.partition)
-        do {
-          try printer.print([Self.fields(record)])
-          consumer.done(record)
-        } catch is Consume.Enough {
-          consumer.done(record)
-          return nil
-        }
+        guard try Consume.Printer.write(printer.text(of: [Self.fields(record)])) else { return nil }
+        consumer.done(record)
+        if printer.left == 0 { return nil }
       case .end(_, let partition):
         ended.insert(partition)
         let assignment = consumer.assignment
@@ -72,7 +68,7 @@ struct GroupLoop: Sendable {
     return nil
   }
 
-  private static func fields(_ record: ConsumedRecord) -> RecordFields {
+  static func fields(_ record: ConsumedRecord) -> RecordFields {
     var fields = RecordFields()
     fields.topic = record.topic
     fields.partition = record.partition
