@@ -15,6 +15,7 @@ from support.commands import run
 from support.messages import ask
 from support.paths import PROGRAM
 from support.regions import Member, committed, numbered, write
+from support.share_starts import set_start, start_of
 from support.transactions import read_committed
 from support.waiting import until
 
@@ -182,6 +183,10 @@ def test_a_copy_that_is_tried_while_its_original_is_stopped_changes_nothing(buck
 
 def test_lost_only_replicas_of_compacted_logs_come_back_from_the_backup(buckets, scratch):
     properties = next(buckets).properties() + QUICK + ["offsets.topic.replication.factor=1"]
+    states = "share.coordinator.state.topic"
+    properties += [f"{states}.replication.factor=1", f"{states}.min.isr=1", f"{states}.num.partitions=3"]
+    # The states must stay on the disks nevertheless.
+    properties.append("streamsocial.remote.new.topics=true")
     with History(scratch / "lost", properties=properties) as cluster:
         values = numbered("key", 10)
         cluster.create_topic("latest", 3, 1, [("cleanup.policy", "compact")])
@@ -189,6 +194,10 @@ def test_lost_only_replicas_of_compacted_logs_come_back_from_the_backup(buckets,
         (partition,) = [number for number, row in cluster.partitions("latest").items() if row["leader"] == lost]
         assert write(cluster, "latest", values, partition) == []
         Member(cluster, "readers", "latest").read(4).close()
+        # Neighbouring partitions of a topic have their states at different brokers.
+        for number in range(3):
+            set_start(cluster, "workers", "latest", 0, number)
+        assert "remote.storage.enable" not in cluster.run("topics", "describe", "__share_group_state")
         cluster.await_backup()
 
         cluster.kill(lost)
@@ -201,6 +210,7 @@ def test_lost_only_replicas_of_compacted_logs_come_back_from_the_backup(buckets,
         assert write(cluster, "latest", [b"new"], partition) == []
         assert read_committed(cluster.bootstrap, "latest") == [*values, b"new"]
         assert committed(cluster, "readers", "latest") == 4
+        until(lambda: all(start_of(cluster, "workers", "latest", number) == 0 for number in range(3)), 60, "the states")
 
 
 def test_a_snapshot_that_starts_at_once_leaves_the_bucket_to_its_running_original(buckets, scratch):

@@ -33,7 +33,10 @@ extension ActiveController {
   /// default can take its records away.
   func recordsForTier(of topic: String, _ own: [String: String]) -> [MetadataRecord] {
     let name = TopicSettings.remoteStorageEnable.name
-    guard configuration.tiersNewTopics, own[name] == nil, !compacts(own) else { return [] }
+    // A coordinator reads its topic only from the disk.
+    guard configuration.tiersNewTopics, own[name] == nil, !compacts(own), !InternalTopics.contains(topic) else {
+      return []
+    }
     return [MetadataImage.config(.topic(topic), name, "true")]
   }
 

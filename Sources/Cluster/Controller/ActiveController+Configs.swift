@@ -171,6 +171,10 @@ extension ActiveController {
 
   /// The topic's records are differences, so none may go before its coordinator deletes it.
   private func shareStateConflict(in settings: [String: String]) -> String? {
+    let tiers = TopicSettings.remoteStorageEnable
+    if settings[tiers.name].flatMap(tiers.usable)?.flag == true {
+      return "\(InternalTopics.shareStates) needs \(tiers)=false, because its coordinators read only their disks."
+    }
     let needed = InternalTopics.settingsOfShareStates
     guard let wrong = needed.first(where: { settings[$0.setting.name] != $0.value }) else { return nil }
     return "\(InternalTopics.shareStates) needs \(wrong.setting)=\(wrong.value). Otherwise finished records would return."

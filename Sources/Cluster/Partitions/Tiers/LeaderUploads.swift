@@ -17,7 +17,7 @@ final class LeaderUploads {
   private var tag: String?
   /// The producers after the last uploaded piece.
   private var lastProducers: (end: Offset, table: ProducerStateTable)?
-  /// Whether a compacted log has got all records back that the bucket can give.
+  /// Whether a `Refill` has got all records back that the bucket can give.
   private var isRefilled = false
   private var isDeleting = false
   private lazy var search = PieceSearch(bucket, core.id)
@@ -107,7 +107,7 @@ final class LeaderUploads {
       }
       switch claim {
       case .isNew: done(nil)
-      case .adopt(let stored) where log.config.compacts: refill(from: stored, done)
+      case .adopt(let stored) where partition.needsRefill: refill(from: stored, done)
       case .adopt(let stored): tier.adopt(stored, done)
       // Unless a cut explains what it lacks, a stored manifest may be an older one that somebody has put back.
       case .incomplete where stored?.setAside.isEmpty ?? true: replaceLostManifest(done)

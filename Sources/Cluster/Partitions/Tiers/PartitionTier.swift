@@ -132,6 +132,9 @@ extension HostedPartition {
   /// Whether lost records may come back from the bucket. An old state of transactions would end them a second time.
   var mayAdopt: Bool { name.topic != InternalTopics.transactions && !(isMirror && log.config.compacts) }
 
+  /// Whether its lost records must come back to the disk. Compaction and the coordinators do not read the bucket.
+  var needsRefill: Bool { log.config.compacts || InternalTopics.contains(name.topic) }
+
   /// Hides the committed records below `offset`.
   func advanceStart(to offset: Offset) { followStart(ofSource: offset) }
 
@@ -147,7 +150,7 @@ extension HostedPartition {
     let mayHaveLostAll = registration.leaderRecoveryState == .recovering && log.logEndOffset == log.logStartOffset
     var wasCutShort = log.config.isTiered && log.logEndOffset < orderedCut?.from ?? .zero
     if flaw("a cut gives up the whole bucket") { wasCutShort = false }
-    guard mayHaveLostAll && !isMirror || wasCutShort, mayAdopt, tiers.backsUp || !log.config.compacts else { return }
+    guard mayHaveLostAll && !isMirror || wasCutShort, mayAdopt, tiers.backsUp || !needsRefill else { return }
     awaitsBucketUntil = log.config.isTiered ? .distantFuture : data.now + Self.longestWaitForBackup
     data.endOfTurn.add { tiers.enqueue(tiers[self], isUrgent: true) }
   }

@@ -4,8 +4,8 @@ import Primitives
 import Records
 import Tiering
 
-/// Brings the lost records of a compacted log back from the bucket. Other logs just continue after the bucket's records,
-/// but compaction and the coordinators need all of them on the disk.
+/// Brings the lost records of a compacted or internal log back from the bucket. Other logs just continue after the
+/// bucket's records, but compaction and the coordinators need all of them on the disk.
 struct Refill {
   private let tier: PartitionTier
   private let manifest: Manifest
