@@ -172,7 +172,7 @@ let cluster: [Target] = part(
       "Backup",
       [
         "Primitives", "Machine", "JSON", "Wire", "Records", "Settings", "Metadata", "CommitLog", "Consensus", "Quorum",
-        "Histories", "Tiering", "BackupRounds", "Broker",
+        "Histories", "Tiering", "BackupRounds", "Broker", "Sharing",
       ], settings: testable),
     library(
       "BrokerProcess",
@@ -193,7 +193,8 @@ let client: [Target] = part(
         "Primitives", "Wire", "Records", "TLS", "Security", "Settings", "WebTokens", "IdentityProviders", "CRDKafka",
         "Secrets", "WireQuestions",
       ]),
-    library("ClusterQueries", ["Primitives", "Wire", "WireQuestions", "Records", "Settings", "Security"]),
+    library(
+      "ClusterQueries", ["Primitives", "Wire", "WireQuestions", "Records", "Settings", "Security"], settings: testable),
     library(
       "ClusterConnection",
       ["ClusterQueries", "KafkaClient", "Primitives", "Wire", "WireQuestions", "Settings", "Libc"]),
@@ -473,7 +474,7 @@ let testParts: [[Target]] = [
         "BackupTests",
         [
           "Backup", "Broker", "CommitLog", "Machine", "Metadata", "Primitives", "Quorum", "Records", "SimulatedMachine",
-          "Tiering", "Wire", "BackupRounds",
+          "Tiering", "Wire", "BackupRounds", "Sharing",
         ]),
       tests("PeersTests", ["Peers", "Primitives"]),
       tests(
@@ -538,7 +539,7 @@ let testParts: [[Target]] = [
           "Records", "Monitor", "KafkaClient", "CommandLineTool", "BrokerMetrics", "HTTPTestClient", "Primitives",
           "Wire", "JSON", "Redundancy",
         ]),
-      tests("TakeoverTests", ["Takeover", "ClusterQueries", "Primitives", "Records"]),
+      tests("TakeoverTests", ["Takeover", "ClusterQueries", "Primitives", "Records", "Settings", "Wire"]),
       tests("CommandLineToolTests", ["CommandLineTool", "Primitives"]),
       tests(
         "ClusterHostTests",

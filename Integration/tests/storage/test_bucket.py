@@ -23,6 +23,7 @@ from support.paths import BROKER, PROGRAM
 from support.postgres import Machine
 from support.records import START, Record
 from support.regions import Member, committed, mirror, mirror_status, numbered, write
+from support.share_starts import accept, set_start
 from support.transactions import ManualProducer, read_committed
 from support.waiting import until
 
@@ -34,6 +35,7 @@ pytestmark = [
 
 QUICK = ["streamsocial.backup.interval.ms=1000", "log.retention.check.interval.ms=300"]
 QUICK += ["offsets.topic.num.partitions=1", "transaction.state.log.num.partitions=1"]
+QUICK += ["share.coordinator.state.topic.num.partitions=1"]
 TIERED = [("remote.storage.enable", "true"), ("local.retention.ms", "100"), ("retention.ms", "-1")]
 EARLIEST, LARGEST_TIME, EARLIEST_LOCAL, LATEST_TIERED = -2, -3, -4, -5
 
@@ -283,6 +285,7 @@ def test_a_cluster_comes_back_from_the_bucket_alone(buckets, start_cluster):
     cluster.create_topic("latest", 3, 3, [("cleanup.policy", "compact")])
     write(cluster, "latest", numbered("key", 10))
     Member(cluster, "readers", "latest").read(4).close()
+    set_start(cluster, "workers", "old", 99)
     cli(cluster, "users", "create", "ada")
     cli(cluster, "topics", "alter", "latest", "-c", "max.message.bytes=12345")
     await_backup(cluster)
@@ -302,6 +305,7 @@ def test_a_cluster_comes_back_from_the_bucket_alone(buckets, start_cluster):
     assert read_committed(cluster.bootstrap, "old", [0]) == [*numbered("old", 10), b"new"]
     assert read_committed(cluster.bootstrap, "latest") == numbered("key", 10)
     assert committed(cluster, "readers", "latest") == 4
+    assert accept(cluster, "workers", "old", 1) == [b"new"]
     assert "ada" in cli(cluster, "users", "list") and "12345" in cli(cluster, "topics", "describe", "latest")
     await_backup(cluster)
 

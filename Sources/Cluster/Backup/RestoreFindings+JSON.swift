@@ -34,6 +34,7 @@ extension RestoreFindings {
       "groups_return_to_ms": groupsReturnTo.json, "rewound_groups": rewoundGroups.sorted().json,
       "groups_ahead": groupsAhead.sorted().json, "unread_topics": unreadTopics.json,
       "unknown_folders": unknownFolders.json, "uses_spare_catalog": usesSpareCatalog.json,
+      "rewound_share_groups": rewoundShareGroups.sorted().json, "share_groups_ahead": shareGroupsAhead.sorted().json,
     ]
   }
 
@@ -67,6 +68,8 @@ extension RestoreFindings {
     groupsReturnTo = json.moment("groups_return_to_ms")
     rewoundGroups = Set(json.words("rewound_groups"))
     groupsAhead = Set(json.words("groups_ahead"))
+    rewoundShareGroups = Set(json.words("rewound_share_groups"))
+    shareGroupsAhead = Set(json.words("share_groups_ahead"))
   }
 }
 

@@ -48,6 +48,10 @@ package struct RestoreFindings: Equatable, Sendable {
   package var rewoundGroups: Set<String> = []
   /// The groups that have later commits, but no earlier one to return to.
   package var groupsAhead: Set<String> = []
+  /// The share groups that get finished records again.
+  package var rewoundShareGroups: Set<String> = []
+  /// The share groups that may have passed records whose results or dead letters are lost.
+  package var shareGroupsAhead: Set<String> = []
 
   /// Everything is there that was acknowledged before this moment, apart from the `exceptions`.
   package var completeAt: Int64? { catalogAt.map { partitions.compactMap(\.completeAt).reduce($0, min) } }

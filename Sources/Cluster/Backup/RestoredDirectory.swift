@@ -67,6 +67,8 @@ struct RestoredDirectory {
     let key = bucket.layout.key(of: last, in: manifest.id)
     let index = try PieceIndex(bucket.perform(.get(key, range: last.indexRange)).bytes, of: last)
     var commits = partition.name.topic == InternalTopics.offsets ? GroupCommits(plan.findings) : nil
+    var shares =
+      partition.name.topic == InternalTopics.shareStates ? ShareProgress(plan.findings, plan.stored.image) : nil
     if partition.staysInBucket {
       let draft = log.draft(
         start: manifest.start, upTo: manifest.end, manifest.epochs, producers: index.producers(after: last),
@@ -74,13 +76,17 @@ struct RestoredDirectory {
       if let error = draft.write() { throw error }
       _ = try log.commit(draft)
     } else {
-      try bucket.download(manifest, upTo: manifest.end, into: log) { commits?.read($0, aborted: $1.aborted) }
+      try bucket.download(manifest, upTo: manifest.end, into: log) { bytes, index in
+        commits?.read(bytes, aborted: index.aborted)
+        shares?.read(bytes, from: manifest.start)
+      }
     }
     // A mirror's copy gets its markers from its source.
     var endsTransactions = plan.stored.image.mark(ofTopic: partition.name.topic)?.role != .following
     if flaw("a restore leaves transactions open") { endsTransactions = false }
     let markers = endsTransactions ? index.markers(for: log.producers, after: last, now: now) : []
-    for var batch in markers + (commits?.corrections(now: now) ?? []) {
+    let corrections = commits?.corrections(now: now) ?? shares?.corrections(now: now) ?? []
+    for var batch in markers + corrections {
       _ = try batch.withUnsafeMutableBytes { try log.append($0, leaderEpoch: manifest.writer, now: now) }
     }
   }

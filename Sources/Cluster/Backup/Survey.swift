@@ -103,15 +103,30 @@ struct Survey {
     let none = GroupCommits(findings)
     for partition in backup.partitions where partition.name.topic == InternalTopics.offsets {
       var commits = none
-      for piece in manifests[partition.id]?.pieces ?? [] {
-        // A cluster that still runs may have replaced it.
-        guard let object = try bucket.get(bucket.layout.key(of: piece, in: partition.id))?.bytes,
-          let index = try? piece.check(object)
-        else { continue }
-        object[..<piece.recordBytes].withUnsafeBytes { commits.read($0, aborted: index.aborted) }
-      }
+      try read(partition, in: bucket) { commits.read($0, aborted: $1.aborted) }
       findings.rewoundGroups.formUnion(commits.rewoundGroups)
       findings.groupsAhead.formUnion(commits.groupsAhead)
+    }
+    let unread = ShareProgress(findings, backup.image)
+    for partition in backup.partitions where partition.name.topic == InternalTopics.shareStates {
+      var progress = unread
+      let start = manifests[partition.id]?.start ?? .zero
+      try read(partition, in: bucket) { bytes, _ in progress.read(bytes, from: start) }
+      findings.rewoundShareGroups.formUnion(progress.rewoundGroups)
+      findings.shareGroupsAhead.formUnion(progress.groupsAhead)
+    }
+  }
+
+  /// - Parameter visit: gets each piece's batches and index.
+  private func read(
+    _ partition: CatalogPartition, in bucket: BucketTool, visit: (UnsafeRawBufferPointer, PieceIndex) -> Void
+  ) throws {
+    for piece in manifests[partition.id]?.pieces ?? [] {
+      // A cluster that still runs may have replaced it.
+      guard let object = try bucket.get(bucket.layout.key(of: piece, in: partition.id))?.bytes,
+        let index = try? piece.check(object)
+      else { continue }
+      object[..<piece.recordBytes].withUnsafeBytes { visit($0, index) }
     }
   }
 

@@ -5,6 +5,7 @@ import Metadata
 import Primitives
 import Quorum
 import Records
+import Sharing
 import SimulatedMachine
 import Testing
 import Tiering
@@ -97,6 +98,18 @@ final class OldCluster: ObjectStore, @unchecked Sendable {
       at: moment)
     try backUp()
   }
+
+  func store(_ record: StateRecord, at moment: Int64) throws {
+    try append(to: InternalTopics.shareStates, key: record.key, value: try #require(record.value), at: moment)
+    try backUp()
+  }
+
+  func configure(group: String, _ name: String, _ value: String) throws {
+    records.append(MetadataImage.config(ConfigResource(type: 32, name: group), name, value))
+    try backUp()
+  }
+
+  func partition(of topic: String) throws -> TopicIDPartition { try #require(manifests[topic]).id }
 
   private func append(to topic: String, key: [UInt8]?, value: [UInt8], at moment: Int64) throws {
     var manifest = try #require(manifests[topic])
@@ -219,16 +232,16 @@ final class OldCluster: ObjectStore, @unchecked Sendable {
   }
 
   /// The records in a restored log.
-  func restoredRecords(_ topic: String, node: Int = 1) throws -> [(offset: Int64, value: [UInt8])] {
+  func restoredRecords(_ topic: String, node: Int = 1) throws -> [(offset: Int64, key: [UInt8], value: [UInt8])] {
     let disk = try #require(disks[node])
-    var found: [(offset: Int64, value: [UInt8])] = []
+    var found: [(offset: Int64, key: [UInt8], value: [UInt8])] = []
     for name in try disk.list("/data/\(topic)-0").sorted() where name.hasSuffix(".log") {
       try disk.contents(of: "/data/\(topic)-0/\(name)").withUnsafeBytes { bytes in
         var batches = RecordBatchSequence(bytes)
         while let (_, batch) = try batches.next() {
           var records = try RecordIterator(batch: batch)
           while let record = try records.next() {
-            found.append((record.offset.rawValue, record.value.map(Array.init) ?? []))
+            found.append((record.offset.rawValue, record.key.map(Array.init) ?? [], record.value.map(Array.init) ?? []))
           }
         }
       }

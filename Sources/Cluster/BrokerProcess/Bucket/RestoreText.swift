@@ -65,9 +65,20 @@ struct RestoreText {
   }
 
   private func groups(_ findings: RestoreFindings) -> [String] {
-    let seeks = findings.groupsAhead.sorted().map { clusterCommand("groups seek \(Shell.word($0)) --to start") }
-    return section("These groups return to their commits at that moment:", findings.rewoundGroups.sorted())
-      + section("Some groups have only later commits, and may skip work whose results are lost. To do it again:", seeks)
+    func seeks(_ groups: Set<String>) -> [String] {
+      groups.sorted().map { clusterCommand("groups seek \(Shell.word($0)) --to start") }
+    }
+    var lines = section("These groups return to their commits at that moment:", findings.rewoundGroups.sorted())
+    lines += section(
+      "Some groups have only later commits, and may skip work whose results are lost. To do it again:",
+      seeks(findings.groupsAhead))
+    lines += section(
+      "These share groups go back, so the records that they accepted or gave up after that moment come again:",
+      findings.rewoundShareGroups.sorted())
+    lines += section(
+      "Some share groups may have passed records whose results or dead letters are lost. To do all their work again:",
+      seeks(findings.shareGroupsAhead))
+    return lines
   }
 
   private func settings(_ findings: RestoreFindings) -> [String] {
