@@ -9,6 +9,7 @@ from confluent_kafka import Consumer, TopicPartition
 
 from support.commands import ok
 from support.regions import Member, committed, mirror, mirror_status, numbered, write
+from support.share_starts import accept, configure, set_start, settings_of, start_of
 from support.transactions import read_committed
 from support.waiting import until
 
@@ -19,6 +20,7 @@ pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 def region(start_cluster):
     def start(name, *properties, brokers=1, options=()):
         quick = ["group.initial.rebalance.delay.ms=0", "offsets.topic.num.partitions=3"]
+        quick.append("share.coordinator.state.topic.num.partitions=1")
         return start_cluster(name=name, brokers=brokers, properties=[*quick, *properties], options=options)
 
     return start
@@ -58,7 +60,7 @@ def test_a_restored_source_with_equal_epochs_and_offsets_stops_the_mirror(region
     assert read_committed(west.bootstrap, "__posts", [0]) == [b"a", b"b", *numbered("new", 2)]
 
 
-def test_a_tried_group_gets_the_sources_offsets_and_long_metadata_again(region):
+def test_tried_groups_of_both_kinds_get_the_sources_positions_again(region, tmp_path):
     east, west = region("east", "offset.metadata.max.bytes=10000"), region("west")
     east.create_topic("posts", 3, 1)
     write(east, "posts", numbered("post", 5))
@@ -72,6 +74,38 @@ def test_a_tried_group_gets_the_sources_offsets_and_long_metadata_again(region):
     here.close()
     at(east, "groups", "delete", "billing")
     until(lambda: "copies here: billing" in mirror(west, "status", "east"), 30, "the deleted group is named")
+    follow_a_share_group(east, west)
+    rejoin_and_switch_with_a_share_group(east, west, tmp_path / "saved")
+
+
+def follow_a_share_group(east, west):
+    settings = {"share.delivery.count.limit": "3", "errors.deadletterqueue.topic.name": "dlq.posts"}
+    east.create_topic("dlq.posts", 1, 1, [("errors.deadletterqueue.group.enable", "true")])
+    configure(east, "mail", settings)
+    set_start(east, "mail", "posts", 99)
+    until(lambda: start_of(west, "mail", "posts") == 5, 60, "the start is at the copy's end")
+    set_start(east, "mail", "posts", 2)
+    until(lambda: start_of(west, "mail", "posts") == 2, 60, "the start follows")
+    until(lambda: settings.items() <= settings_of(west, "mail").items(), 60, "the settings follow")
+    assert accept(west, "mail", "posts", 3) == numbered("post", 5)[2:]
+    until(lambda: start_of(west, "mail", "posts") == 2, 60, "the tried group has the source's start again")
+    assert "only their starts here: mail" in mirror(west, "verify", "east")
+    assert "errors.deadletterqueue.group.enable" in at(west, "topics", "describe", "dlq.posts")
+    assert write(west, "dlq.posts", [b"letter"]) != []
+
+
+def rejoin_and_switch_with_a_share_group(east, west, file):
+    assert "delivery counts begin anew" in mirror(west, "promote", "east")
+    write(east, "posts", numbered("discarded", 2))
+    write(west, "posts", numbered("kept", 3))
+    set_start(east, "only-here", "posts", 7)
+    mirror(east, "create", "successor", "--from", west.bootstrap, "--rejoin", "--discard", "--save-to", file)
+    assert start_of(east, "only-here", "posts") == 5
+
+    set_start(west, "mail", "posts", 6)
+    said = mirror(east, "switch", "successor", "--no-reverse")
+    assert "nothing lost" in said and "mail. Finished records above a start come again" in said
+    assert accept(east, "mail", "posts", 2) == numbered("kept", 3)[1:]
 
 
 def test_withdrawn_passwords_go_away_and_a_refused_login_is_named(region, tmp_path):

@@ -7,6 +7,7 @@ import pytest
 from support.disk_search import places
 from support.groups import Group
 from support.postgres import Machine
+from support.share_starts import configure, set_start
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
@@ -26,8 +27,8 @@ def refusal(machine, *words):
     return ended.error
 
 
-def test_a_member_that_has_committed_nothing_keeps_its_records(start_cluster):
-    cluster = start_cluster(brokers=1, platform=True)
+def test_groups_without_offsets_keep_their_records_and_dead_letters_get_no_copies(start_cluster):
+    cluster = start_cluster(brokers=1, platform=True, properties=["share.coordinator.state.topic.num.partitions=1"])
     machine = with_a_deleted_post(cluster)
     for protocol in ("classic", "consumer"):
         group = Group(cluster, f"new-{protocol}")
@@ -35,6 +36,18 @@ def test_a_member_that_has_committed_nothing_keeps_its_records(start_cluster):
         until(lambda group=group: group.poll() != [0], 60, "the member has partitions")
         assert f"--ignore-group new-{protocol}" in refusal(machine)
         group.remove(member)
+
+    # One partition has a state without a start, and the others have no state.
+    set_start(cluster, "workers", "user-actions", -1)
+    assert "--ignore-group workers" in refusal(machine)
+    copies = "errors.deadletterqueue.copy.record.enable"
+    configure(cluster, "workers", {copies: "true", "errors.deadletterqueue.topic.name": "dlq.actions"})
+    said = refusal(machine, "--ignore-group", "workers")
+    assert '"workers" copies records of user-actions to the topic dlq.actions' in said
+    configure(cluster, "workers", {copies: "false"})
+    for partition in range(3):
+        set_start(cluster, "workers", "user-actions", 1000, partition)
+    machine.ok("erase", "--now", "--timeout", 120, "-b", machine.brokers)
 
 
 def test_nothing_is_deleted_while_the_groups_of_a_dead_coordinator_cannot_be_seen(start_cluster):

@@ -9,7 +9,8 @@ import pytest
 from support.apache_kafka import PATIENT_KAFKA
 from support.cluster import Cluster
 from support.gateway import GatewayClient, new_id
-from support.regions import mirror, mirror_status
+from support.regions import mirror
+from support.share_starts import configure, set_start, settings_of, start_of
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.skipif(not os.environ.get("KAFKA_HOME"), reason="skipped: KAFKA_HOME is not set")]
@@ -77,7 +78,10 @@ def test_the_eraser_and_a_mirror_notice_a_share_group(cluster, start_cluster):
     refusal = cluster.command("erase", "--now", "--data-dir", cluster.directory, expected=range(1, 99))
     assert "--ignore-group workers" in refusal.stderr
 
+    configure(cluster, "workers", {"share.delivery.count.limit": "3"})
+    set_start(cluster, "workers", "user-actions", 1)
     standby = start_cluster(engine="embedded", brokers=1)
     mirror(standby, "create", "old", "--from", cluster.bootstrap)
-    until(lambda: "share groups are not copied: workers" in str(mirror_status(standby, "old")), 60, "the mirror says so")
-    assert "Not covered: the positions of share groups" in mirror(standby, "verify", "old", code=10)
+    until(lambda: start_of(standby, "workers", "user-actions") == 1, 120, "the start is copied")
+    until(lambda: settings_of(standby, "workers")["share.delivery.count.limit"] == "3", 120, "the setting is copied")
+    assert "only their starts here: workers" in mirror(standby, "verify", "old")

@@ -9,9 +9,22 @@ package enum SettingsOwner: Sendable {
   /// The settings for all brokers.
   case cluster
   case topic(String)
+  case group(String)
 
-  var resourceType: Int8 { if case .topic = self { 2 } else { 4 } }
-  var resourceName: String { if case .topic(let name) = self { name } else { "" } }
+  var resourceType: Int8 {
+    switch self {
+    case .cluster: 4
+    case .topic: 2
+    case .group: 32
+    }
+  }
+
+  var resourceName: String {
+    switch self {
+    case .cluster: ""
+    case .topic(let name), .group(let name): name
+    }
+  }
 }
 
 /// What a cluster tells about its access control.
@@ -33,8 +46,19 @@ package struct CatalogQueries {
       switch owner {
       case .cluster: DescribeConfigsRequest(broker: nil)
       case .topic(let name): DescribeConfigsRequest(topics: [name])
+      case .group(let name): DescribeConfigsRequest(group: name)
       }
     return try Self.settings(in: cluster.ask(request))[owner.resourceName] ?? [:]
+  }
+
+  /// Whether the cluster has the feature `share.version`.
+  package func servesShareGroups() throws -> Bool {
+    var request = ApiVersionsRequest()
+    request.clientSoftwareName = "streamsocial"
+    request.clientSoftwareVersion = "1"
+    let response = try cluster.ask(request, versions: 3...3)
+    try QueryError.check(response.errorCode, "the features cannot be read")
+    return response.finalizedFeatures.contains { $0.name == "share.version" && $0.maxVersionLevel > 0 }
   }
 
   /// The cluster's mirrors, without their logins, which brokers never tell.

@@ -133,12 +133,15 @@ package struct ClusterOrders {
       "the transaction \(transaction.state.transactionalId) cannot be aborted", harmless: [.concurrentTransactions])
   }
 
+  /// Stores the group's offsets, or a share group's starts. It must have no members.
   package func commitOffsets(of group: GroupFacts) throws {
     let subject = "the offsets of the group \(group.id) cannot be set"
     var search = FindCoordinatorRequest()
     search.key = group.id
     let coordinator = try cluster.ask(search, versions: 0...3)
     try QueryError.check(coordinator.errorCode, subject)
+    let address = cluster.metadata.brokers[coordinator.nodeId]
+    guard !group.isShareGroup else { return try resetStarts(of: group, at: address, subject) }
     var request = OffsetCommitRequest()
     request.groupId = group.id
     let rows = (group.offsets ?? [:]).sorted { $0.key < $1.key }
@@ -153,7 +156,27 @@ package struct ClusterOrders {
       }
       return topic
     }
-    let response = try cluster.ask(request, at: cluster.metadata.brokers[coordinator.nodeId], versions: 2...8)
+    let response = try cluster.ask(request, at: address, versions: 2...8)
     for row in response.topics.flatMap(\.partitions) { try QueryError.check(row.errorCode, subject) }
+  }
+
+  private func resetStarts(of group: GroupFacts, at address: String?, _ subject: String) throws {
+    var request = AlterShareGroupOffsetsRequest()
+    request.groupId = group.id
+    let rows = (group.offsets ?? [:]).sorted { $0.key < $1.key }
+    request.topics = Dictionary(grouping: rows, by: \.key.topic).sorted { $0.key < $1.key }.map { name, rows in
+      var topic = AlterShareGroupOffsetsRequest.AlterShareGroupOffsetsRequestTopic()
+      topic.topicName = name
+      topic.partitions = rows.map { place, offset in
+        var row = AlterShareGroupOffsetsRequest.AlterShareGroupOffsetsRequestPartition()
+        row.partitionIndex = place.partition.rawValue
+        row.startOffset = offset
+        return row
+      }
+      return topic
+    }
+    let response = try cluster.ask(request, at: address)
+    try QueryError.check(response.errorCode, subject)
+    for row in response.responses.flatMap(\.partitions) { try QueryError.check(row.errorCode, subject) }
   }
 }

@@ -21,6 +21,20 @@ extension CoordinatorQueries {
     }
   }
 
+  /// The topics for which a share group has states, or is about to get some because its members subscribe to them.
+  package func topics(ofShareGroup group: GroupFacts) throws -> Set<String> {
+    guard group.hasMembers else { return group.sharedTopics }
+    var request = ShareGroupDescribeRequest()
+    request.groupIds = [group.id]
+    var topics = group.sharedTopics
+    for answer in try cluster.ask(request, at: group.coordinator).groups {
+      try QueryError.check(
+        answer.errorCode, "the members of the group \(group.id) cannot be listed", harmless: [.groupIdNotFound])
+      topics.formUnion(answer.members.flatMap(\.subscribedTopicNames))
+    }
+    return topics
+  }
+
   /// The assignments of a group with the protocol of KIP-848.
   private func partitionsOfConsumerProtocol(in group: GroupFacts, _ subject: String) throws -> [TopicPartition] {
     var request = ConsumerGroupDescribeRequest()

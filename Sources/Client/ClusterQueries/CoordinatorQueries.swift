@@ -7,12 +7,14 @@ package struct GroupFacts {
   package let id: String
   let coordinator: String
   package let hasMembers: Bool
-  /// The committed offsets. Nil if the login may not read them.
+  /// The committed offsets, or a share group's starts. Nil if the login may not read them.
   package var offsets: [TopicPartition: Int64]?
   /// Whether an open transaction has offsets of this group.
   package var isUnstable = false
-  /// Whether it is a share group. It then has no committed offsets, but starts.
+  /// Whether it is a share group. A start is the first unfinished offset of a partition.
   package var isShareGroup = false
+  /// The topics for which a share group has states. Some of their partitions may have no start yet.
+  package var sharedTopics: Set<String> = []
 
   /// The committed offsets, for a caller that cannot do without them.
   package func requireOffsets() throws -> [TopicPartition: Int64] {
@@ -43,43 +45,61 @@ package struct CoordinatorQueries {
   ///
   /// - Parameter requiresStable: whether to leave out the offsets that an open transaction changes, and set `isUnstable`.
   package func groups(requiresStable: Bool, where isWanted: (String) -> Bool) throws -> [GroupFacts] {
-    try checkCoordinators(in: "__consumer_offsets", of: "groups")
     var all: [GroupFacts] = []
-    for (address, response) in zip(cluster.metadata.addresses, try cluster.askAll(ListGroupsRequest())) {
+    for (address, groups) in try listGroups(where: isWanted) {
+      for portion in groups.filter({ !$0.isShareGroup }).portions(of: 200) {
+        let together = try QueryError.ifVisible {
+          try withOffsets(portion, at: address, requiresStable: requiresStable)
+        }
+        all += try together ?? portion.map(withOffsetsAlone)
+      }
+      all += try groups.filter(\.isShareGroup).map(withStarts)
+    }
+    return all.sorted { $0.id < $1.id }
+  }
+
+  /// The share groups with their starts, sorted.
+  package func shareGroups() throws -> [GroupFacts] {
+    try listGroups { _ in true }.flatMap(\.groups).filter(\.isShareGroup).map(withStarts).sorted { $0.id < $1.id }
+  }
+
+  /// Each broker's groups, sorted and without offsets.
+  private func listGroups(where isWanted: (String) -> Bool) throws -> [(address: String, groups: [GroupFacts])] {
+    try checkCoordinators(in: "__consumer_offsets", of: "groups")
+    return try zip(cluster.metadata.addresses, cluster.askAll(ListGroupsRequest())).map { address, response in
       try QueryError.check(response.errorCode, "the groups cannot be listed")
       let groups = response.groups.filter { isWanted($0.groupId) }.map {
         GroupFacts(
           id: $0.groupId, coordinator: address, hasMembers: !["Empty", "Dead", ""].contains($0.groupState),
           isShareGroup: $0.isShareGroup)
       }
-      for portion in groups.sorted(by: { $0.id < $1.id }).portions(of: 200) {
-        let together = try QueryError.ifVisible {
-          try withOffsets(portion, at: address, requiresStable: requiresStable)
-        }
-        all += try together ?? portion.map(withOffsetsAlone)
-      }
+      return (address, groups.sorted { $0.id < $1.id })
     }
-    return all.sorted { $0.id < $1.id }
   }
 
-  /// The first unfinished offset of each partition that a share group reads. Zero if it has not stored one yet.
-  package func starts(ofShareGroup group: GroupFacts) throws -> [TopicPartition: Int64] {
-    var request = DescribeShareGroupOffsetsRequest()
-    request.groups = [DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup()]
-    request.groups[0].groupId = group.id
-    request.groups[0].topics = nil
-    let subject = "the positions of the share group \(group.id) cannot be read"
-    var starts: [TopicPartition: Int64] = [:]
-    for answer in try cluster.ask(request, at: group.coordinator).groups {
-      try QueryError.check(answer.errorCode, subject, message: answer.errorMessage, harmless: [.groupIdNotFound])
-      for topic in answer.topics {
-        for row in topic.partitions {
-          try QueryError.check(row.errorCode, subject, message: row.errorMessage)
-          starts[TopicPartition(topic.topicName, PartitionID(row.partitionIndex))] = max(0, row.startOffset)
+  private func withStarts(_ listed: GroupFacts) throws -> GroupFacts {
+    let subject = "the positions of the share group \(listed.id) cannot be read"
+    let filled: GroupFacts? = try QueryError.ifVisible {
+      var group = listed
+      group.offsets = [:]
+      let request = DescribeShareGroupOffsetsRequest(allStartsOf: group.id)
+      for answer in try cluster.ask(request, at: group.coordinator).groups {
+        if answer.errorCode == ErrorCode.coordinatorNotAvailable.rawValue {
+          try checkCoordinators(in: "__share_group_state", of: "positions of the share group \(group.id)")
+        }
+        try QueryError.check(answer.errorCode, subject, harmless: [.groupIdNotFound])
+        for topic in answer.topics {
+          group.sharedTopics.insert(topic.topicName)
+          for row in topic.partitions {
+            try QueryError.check(row.errorCode, subject)
+            guard row.startOffset >= 0 else { continue }
+            group.offsets?[TopicPartition(topic.topicName, PartitionID(row.partitionIndex))] = row.startOffset
+          }
         }
       }
+      return group
     }
-    return starts
+    return filled ?? listed
   }
 
   private typealias Row = (topic: String, partition: Int32, offset: Int64, error: Int16)

@@ -26,6 +26,9 @@ package protocol MirrorHost {
     _ reply: @escaping (GroupResponse) -> Void
   ) -> Bool
   func createOffsetsTopic()
+  /// Finds the stored starts of a share group that this broker coordinates, and whether a worker has fetched since each
+  /// was set. `done` gets nil unless all coordinators answer.
+  func starts(ofShareGroup group: String, _ done: @escaping ([TopicIDPartition: (Offset, wasFetched: Bool)]?) -> Void)
 
   // MARK: transactions
 

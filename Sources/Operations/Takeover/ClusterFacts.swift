@@ -16,6 +16,7 @@ package struct ClusterFacts {
     case agreedMarks, agreedRights
     /// The groups, with those that the mirror leaves out.
     case allGroups
+    case servesShareGroups
     /// The topics that the login may not see. Look at `rights` first.
     case hiddenTopics
   }
@@ -52,6 +53,7 @@ package struct ClusterFacts {
   var hiddenTopics: [String] = []
   /// The groups, sorted. Nil if the login may not list them.
   var groups: [GroupFacts]?
+  var servesShareGroups = true
   var transactions: [TransactionFacts] = []
   var producers: [OpenProducer] = []
 

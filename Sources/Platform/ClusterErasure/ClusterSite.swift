@@ -98,6 +98,11 @@ package final class ClusterSite: ErasureSite {
     return try results + groups + [search.laggingReplicas(in: cluster)] + mirrors.all().map(search.mirror)
   }
 
+  /// Throws an `ErasureRefusal` while dead letters get copies of the platform's records.
+  package func checkDeadLetters() throws {
+    try ReaderSearch(topics: topics).checkDeadLetters(in: cluster, ignored: options.ignoredGroups)
+  }
+
   // MARK: - Deleting
 
   package func deleteRecords(before offsets: [LogName: Int64]) throws {

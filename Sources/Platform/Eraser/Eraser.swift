@@ -57,6 +57,7 @@ package struct Eraser: Sendable {
     let cluster = try host.connect()
     try checkPlatform(in: cluster, counts)
     let site = try ClusterSite(cluster, on: host, counts: counts, options.forSite)
+    try site.checkDeadLetters()
     var pass = ErasurePass(site, counts: counts, periods: options.periods)
     var report = Report(outcome: .waiting(until: site.now), isStandby: site.isStandby)
     let wereClean = try areResultsClean(for: Journal(in: site))
@@ -77,7 +78,10 @@ package struct Eraser: Sendable {
     // Also between erasures, because the file is on one machine only, whose eraser may never have the turn.
     try ImportErasure.run(
       ledger: options.directory + "/import.db", gone: SocialReader(options.results).eachDeletedAccount)
-    if case .erased = report.outcome { report.buckets = try site.waitForDeletedFiles() }
+    guard case .erased = report.outcome else { return report }
+    report.buckets = try site.waitForDeletedFiles()
+    // An erasure may take hours.
+    try site.checkDeadLetters()
     return report
   }
 

@@ -18,6 +18,17 @@ extension OffsetFetchRequest {
   }
 }
 
+extension DescribeShareGroupOffsetsRequest {
+  /// Asks a coordinator for all starts of this share group.
+  package init(allStartsOf name: String) {
+    self.init()
+    var group = DescribeShareGroupOffsetsRequestGroup()
+    group.groupId = name
+    group.topics = nil
+    groups = [group]
+  }
+}
+
 extension ListGroupsResponse.ListedGroup {
   package var isShareGroup: Bool { groupType.lowercased() == "share" }
 }

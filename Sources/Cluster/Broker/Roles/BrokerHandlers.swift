@@ -61,10 +61,12 @@ struct BrokerHandlers {
     listOffsets = ListOffsetsHandler(partitions, largeBatches)
     deleteRecords = DeleteRecordsHandler(partitions)
     leaderEpochs = LeaderEpochHandler(partitions)
+    shareStates = StateHost(partitions)
+    let sharing = SharingParts(partitions, network, shareStates, automaticTopics)
     mirrors = Mirrors(
       BrokerMirrorHost(
-        partitions: partitions, controller: controller, groups: groupHost, transactions: transactionHost,
-        automaticTopics: automaticTopics, network: network, secrets: secrets,
+        partitions: partitions, controller: controller, groups: groupHost, sharePositions: sharing.positions,
+        transactions: transactionHost, automaticTopics: automaticTopics, network: network, secrets: secrets,
         providers: directory.configuration.loginProviders))
     logs = LogsHandler(partitions, directory.configuration.logDirectory, mirrors)
     metadata = MetadataHandler(data, directory.clusterID, leaders, automaticTopics)
@@ -74,8 +76,6 @@ struct BrokerHandlers {
     findCoordinator = FindCoordinatorHandler(view, leaders, automaticTopics)
     groups = GroupsHandler(groupHost)
     consumerGroups = ConsumerGroupsHandler(view, groupHost)
-    shareStates = StateHost(partitions)
-    let sharing = SharingParts(partitions, network, shareStates, automaticTopics)
     shareFetch = ShareFetchHandler(sharing)
     shareGroups = ShareGroupsHandler(view, groupHost, sharing.positions)
     shareErrands = ShareErrandRunner(data, groupHost, sharing.calls, automaticTopics)

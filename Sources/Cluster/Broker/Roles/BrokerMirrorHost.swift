@@ -6,6 +6,7 @@ import MirrorLinks
 import Partitions
 import Peers
 import Primitives
+import Sharing
 import WebTokens
 
 /// Lends mirrors the parts of this broker that they need.
@@ -13,6 +14,7 @@ struct BrokerMirrorHost: MirrorHost {
   let partitions: HostedPartitions
   let controller: ControllerCalls
   let groups: GroupHost
+  let sharePositions: SharePositions
   let transactions: TransactionHost
   let automaticTopics: AutomaticTopics
   let network: BrokerNetwork
@@ -37,6 +39,15 @@ struct BrokerMirrorHost: MirrorHost {
   }
 
   func createOffsetsTopic() { automaticTopics.create([InternalTopics.offsets]) }
+
+  func starts(ofShareGroup group: String, _ done: @escaping ([TopicIDPartition: (Offset, wasFetched: Bool)]?) -> Void) {
+    groups.ask(ShareRequest(group, .partitions)) { [sharePositions] response in
+      guard case .partitions(let initialized) = response else { return done(nil) }
+      sharePositions.summarize(initialized, of: group) { states in
+        done(states?.mapValues { ($0.start, wasFetched: $0.leaderEpoch >= .zero) })
+      }
+    }
+  }
 
   func setCopiedTopics(_ topics: Set<String>) { transactions.copiedTopics = topics }
 

@@ -81,7 +81,7 @@ final class SharePositions {
   }
 
   /// `done` gets nil unless all coordinators answer. A missing start would look like a group that has not begun.
-  private func summarize(
+  func summarize(
     _ partitions: Set<TopicIDPartition>, of group: String, _ done: @escaping ([TopicIDPartition: StateAnswer]?) -> Void
   ) {
     let sorted = partitions.sorted()

@@ -117,13 +117,15 @@ struct Audit {
     let ours = Self.byID(local)
     let before = Self.byID(earlier)
     return (source.groups ?? []).filter { group in
+      guard here.servesShareGroups || !group.isShareGroup else { return false }
       let copy = ours[group.id]
       guard let offsets = group.offsets, !group.hasMembers, copy?.hasMembers != true,
         copy == nil || copy?.offsets != nil, before[group.id]?.offsets ?? offsets == offsets
       else { return false }
       return offsets.contains { place, offset in
         guard let end = source.ends[place] else { return false }
-        return copy?.offsets?[place].map { min($0, end) } != min(offset, end)
+        return copy?.isShareGroup != group.isShareGroup
+          || copy?.offsets?[place].map { min($0, end) } != min(offset, end)
       }
     }.map(\.id)
   }

@@ -6,6 +6,8 @@ import Settings
 package struct Coverage: Sendable {
   package var topics = 0
   package var groups = 0
+  /// Those of the groups of which only the starts are here.
+  package var shareGroups: [String] = []
   package var rights = 0
   /// What the mirror's filters leave out.
   package var topicsLeftOut: [String] = []
@@ -46,11 +48,16 @@ package struct Coverage: Sendable {
     guard let all = audit.source.groups else { return unseen.append("the source does not list its groups") }
     groupsLeftOut = all.map(\.id).filter { !audit.definition.copies(group: $0) }
     let copied = all.filter { audit.definition.copies(group: $0.id) }
-    let counted = copied.filter { !uncompared.contains($0.id) }
-    groups = counted.count { $0.offsets?.keys.contains { mirrored.contains($0.topic) } == true }
+    let unserved = audit.here.servesShareGroups ? [] : copied.filter(\.isShareGroup).map(\.id)
+    let counted = copied.filter { group in
+      !uncompared.contains(group.id) && !unserved.contains(group.id)
+        && group.offsets?.keys.contains { mirrored.contains($0.topic) } == true
+    }
+    groups = counted.count
+    shareGroups = counted.filter(\.isShareGroup).map(\.id)
     let denied = Set((copied + (audit.here.groups ?? [])).filter { $0.offsets == nil }.map(\.id)).sorted()
     if !denied.isEmpty { unseen.append("the login may not read the offsets of these groups: \(denied.listed)") }
-    let shared = copied.filter(\.isShareGroup).map(\.id)
-    if !shared.isEmpty { unseen.append("the positions of share groups are not copied: \(shared.listed)") }
+    guard !unserved.isEmpty else { return }
+    unseen.append("this cluster lacks the feature share.version=1, and so these share groups: \(unserved.listed)")
   }
 }

@@ -44,13 +44,16 @@ struct Divergence {
   }
 
   /// The groups that stand beyond a fork, each with the offsets of those forks. They would skip the source's records.
+  ///
+  /// A share group may have finished records beyond a fork although its start is below it. A reset forgets those.
   func groupsToRewind(in survey: Survey) -> [GroupFacts] {
     let deleted = Set(topicsToDelete(in: survey))
     return (survey.here.groups ?? []).compactMap { group in
       var rewound = group
       rewound.offsets = [:]
       for (place, offset) in group.offsets ?? [:] where !deleted.contains(place.topic) {
-        if case .tail(let fork, _) = cuts[place], offset > fork.rawValue { rewound.offsets?[place] = fork.rawValue }
+        guard case .tail(let fork, _) = cuts[place], offset > fork.rawValue || group.isShareGroup else { continue }
+        rewound.offsets?[place] = min(offset, fork.rawValue)
       }
       return rewound.offsets == [:] ? nil : rewound
     }

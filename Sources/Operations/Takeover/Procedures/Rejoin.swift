@@ -1,3 +1,4 @@
+import Mirroring
 import Primitives
 import Settings
 import Wire
@@ -80,7 +81,7 @@ package struct Rejoin: Procedure {
     case .endingTransactions(let open): return try endTransactions(audit, open: open, at: now)
     case .settling: return try awaitVerdicts(audit, at: now)
     case .comparing: return save(audit)
-    case .saving: return discard(audit, at: now)
+    case .saving: return try discard(audit, at: now)
     case .discarding: return try awaitCopies(audit, at: now)
     }
   }
@@ -208,7 +209,7 @@ package struct Rejoin: Procedure {
     return [.saveRecords(divergence.ranges)] + groups
   }
 
-  private mutating func discard(_ audit: Audit, at now: Int64) -> [ProcedureEffect] {
+  private mutating func discard(_ audit: Audit, at now: Int64) throws -> [ProcedureEffect] {
     let survey = audit.survey
     let users = audit.here.users ?? []
     outcome.savedRecords = survey.savedRecords
@@ -217,7 +218,14 @@ package struct Rejoin: Procedure {
     outcome.notes += audit.status?.notes ?? []
     guard discards || survey.savedRecords == 0 else { return [] }
     outcome.topicsCopiedAnew = divergence.topicsToDelete(in: survey).filter { !outcome.deletedTopics.contains($0) }
-    outcome.runningGroups = divergence.groupsToRewind(in: survey).filter(\.hasMembers).map(\.id)
+    let running = divergence.groupsToRewind(in: survey).filter(\.hasMembers)
+    if case let shared = running.filter(\.isShareGroup).map(\.id), !shared.isEmpty {
+      throw TakeoverError(
+        .refused,
+        "nothing is discarded while these share groups have members here, because they would skip the source's "
+          + "records: \(shared.listed). Stop their workers, and repeat the command")
+    }
+    outcome.runningGroups = running.map(\.id)
     invariant(survey.saved == divergence.ranges, "a rejoin gives up other records than it has saved")
     phase = .discarding
     patience.renew(at: now)

@@ -97,7 +97,7 @@ package struct Switchover: Procedure {
     switch phase {
     case .beginning:
       phase = .choosingFence
-      return [.look(.here, [.statuses, .marks]), .look(.source, [.statuses, .rights])]
+      return [.look(.here, [.statuses, .marks, .servesShareGroups]), .look(.source, [.statuses, .rights])]
     case .choosingFence: return try chooseFence(audit, at: now)
     case .planning: return try plan(audit, at: now)
     case .measuring:

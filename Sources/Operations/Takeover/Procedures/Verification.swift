@@ -46,7 +46,7 @@ package struct Verification: Procedure {
     switch phase {
     case .beginning:
       phase = .planning
-      return [.look(.here, [.statuses, .definitions]), .look(.source, [.statuses])]
+      return [.look(.here, [.statuses, .definitions, .servesShareGroups]), .look(.source, [.statuses])]
     case .planning:
       try audit.checkSource()
       phase = .catchingUp(groups: [])
@@ -113,6 +113,7 @@ package struct Verification: Procedure {
 
   private mutating func compareAfterTakeover(_ audit: Audit) -> [ProcedureEffect] {
     outcome.coverage.groups = 0
+    outcome.coverage.shareGroups = []
     outcome.coverage.rights = 0
     // A source that has rejoined may not have given up its own records yet.
     let longer = audit.source.ends.filter { $0.value > (audit.here.ends[$0.key] ?? .max) }.keys

@@ -35,6 +35,7 @@ extension ClusterFacts {
       groups = try QueryError.ifVisible {
         try cluster.coordinators.groups(requiresStable: true) { filter.copies(group: $0) }
       }
+    case .servesShareGroups: servesShareGroups = try cluster.catalog.servesShareGroups()
     case .transactions: transactions = try QueryError.ifVisible { try cluster.coordinators.transactions() } ?? []
     }
   }

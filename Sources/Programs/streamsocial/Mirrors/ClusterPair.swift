@@ -40,16 +40,21 @@ extension Coverage {
     return "\(count(topics, "topic")), the offsets of \(count(groups, "group")), and \(count(rights, "right"))"
   }
 
+  static let whatRepeats = "Finished records above a start come again, and delivery counts begin anew."
+
   /// What it does not cover.
   var lines: [String] {
-    MirrorSession.naming("The mirror leaves out these topics", topicsLeftOut)
-      + MirrorSession.naming("The mirror leaves out these groups", groupsLeftOut) + unseen.map { "Not covered: \($0)." }
+    let naming = MirrorSession.naming
+    var lines = naming("The mirror leaves out these topics", topicsLeftOut)
+    lines += naming("The mirror leaves out these groups", groupsLeftOut)
+    lines += naming("These share groups have only their starts here", shareGroups).map { "\($0) \(Self.whatRepeats)" }
+    return lines + unseen.map { "Not covered: \($0)." }
   }
 
   var json: JSON {
     [
       "topics": topics.json, "groups": groups.json, "rights": rights.json, "topicsLeftOut": topicsLeftOut.json,
-      "groupsLeftOut": groupsLeftOut.json, "unseen": unseen.json,
+      "groupsLeftOut": groupsLeftOut.json, "unseen": unseen.json, "shareGroups": shareGroups.json,
     ]
   }
 }

@@ -76,6 +76,7 @@ enum MirrorPromotion {
     if outcome.status.knownGroupCount != 0 {
       lines.append(
         "A group's offsets may be newer than the records, so what it wrote for its last inputs may be missing.")
+      lines.append("In a share group, that includes dead letters. \(Coverage.whatRepeats)")
     }
     let partial = outcome.partialTransactions
     if !partial.isEmpty { lines.append("Readers may see only a part of these producers' last transactions:") }

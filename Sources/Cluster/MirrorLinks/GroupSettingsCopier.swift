@@ -1,0 +1,66 @@
+import Controller
+import Mirroring
+import Partitions
+import Primitives
+import Settings
+import Wire
+import WireQuestions
+
+/// Copies the settings of share groups, as a part of each round of an `OffsetCopier`. The controller's `MirrorFence`
+/// refuses a change that arrives after a promotion.
+final class GroupSettingsCopier {
+  private let data: DataLoop
+  private let host: any MirrorHost
+  private let limits: GroupSettingLimits
+  /// The names of the settings that each group last got.
+  private var copied: [String: Set<String>] = [:]
+
+  init(_ host: any MirrorHost) {
+    self.host = host
+    data = host.partitions.data
+    limits = GroupSettingLimits(data.cluster.file)
+  }
+
+  func forgetGroups(except kept: Set<String>) { copied = copied.filter { kept.contains($0.key) } }
+
+  func copy(_ group: String, from broker: RemoteBroker, _ round: OffsetRound) {
+    round.countdown.expect()
+    broker.send(DescribeConfigsRequest(group: group)) { [weak self] response in
+      defer { round.countdown.arrived() }
+      guard let self, let result = response?.results.first else {
+        return round.fail(group, "the source does not answer")
+      }
+      guard result.errorCode != ErrorCode.groupAuthorizationFailed.rawValue else {
+        return round.name(group, as: .settingsDenied)
+      }
+      guard result.errorCode == 0 else { return round.fail(group, "the source says \(errorName(result.errorCode))") }
+      let plan = GroupSettingsPlan(
+        source: result.configs, local: data.cluster.settings(ofGroup: group), copied: copied[group] ?? [],
+        limits: limits)
+      if plan.hasNearestValue { round.name(group, as: .nearestSettings) }
+      if plan.keepsLocalSetting { round.name(group, as: .localSettings) }
+      carryOut(plan, for: group, round)
+    }
+  }
+
+  private func carryOut(_ plan: GroupSettingsPlan, for group: String, _ round: OffsetRound) {
+    guard !plan.changes.isEmpty, !data.isClosed else {
+      copied[group] = plan.sourceNames
+      return
+    }
+    copied[group, default: []].formUnion(plan.sourceNames)
+    var request = IncrementalAlterConfigsRequest(type: 32, name: group, plan.changes)
+    request.round = StewardRound(seen: round.metadataOffset)
+    round.countdown.expect()
+    host.callController(request, timeout: .seconds(10)) { response in
+      defer { round.countdown.arrived() }
+      let answer = response?.responses.first
+      let code = answer.map { ErrorCode(rawValue: $0.errorCode) ?? .unknownServerError } ?? .requestTimedOut
+      guard code != .none else { return }
+      guard !code.isRetriable else { return round.fail(group, "the controller has not stored its settings yet") }
+      round.trouble =
+        "the settings of the share group \(printable(group)) cannot be copied: "
+        + printable(answer?.errorMessage ?? code.name)
+    }
+  }
+}
