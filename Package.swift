@@ -460,6 +460,7 @@ let testParts: [[Target]] = [
       tests("RedundancyTests", ["Redundancy"]),
       tests("ReplicationTests", ["Replication", "Primitives"]),
       tests("TransactionsTests", ["Transactions", "Settings", "Wire", "Primitives"]),
+      tests("SharingTests", ["Sharing", "Settings", "Wire", "Primitives"]),
       tests("GroupsTests", ["Groups", "Settings", "Wire", "Primitives"]),
       tests(
         "LogStoreTests",
@@ -498,7 +499,7 @@ let testParts: [[Target]] = [
         "NodeTests",
         [
           "Broker", "Metadata", "Partitions", "Peers", "Machine", "Primitives", "Records", "SimulatedMachine",
-          "Simulator", "Wire", "Secrets",
+          "Simulator", "Wire", "Secrets", "Sharing",
         ]),
     ]),
   part(

@@ -74,7 +74,7 @@ extension HostileTarget {
     seeds: {
       try RequestFrames.seeds(of: [
         .joinGroup, .syncGroup, .heartbeat, .leaveGroup, .offsetCommit, .offsetFetch, .offsetDelete, .describeGroups,
-        .deleteGroups, .listGroups, .consumerGroupHeartbeat, .consumerGroupDescribe,
+        .deleteGroups, .listGroups, .consumerGroupHeartbeat, .consumerGroupDescribe, .shareGroupHeartbeat,
       ])
     },
     read: { bytes in
@@ -112,6 +112,7 @@ extension HostileTarget {
     case let r as OffsetCommitRequest: [.offsetCommit(r), .offsetCommit(r, producer: .init(ProducerID(1), epoch: 0))]
     case let r as ConsumerGroupHeartbeatRequest: [.consumerHeartbeat(r)]
     case let r as ConsumerGroupDescribeRequest: r.groupIds.map { .describeConsumerGroup($0) }
+    case let r as ShareGroupHeartbeatRequest: [.share(ShareRequest(r.groupId, .heartbeat(r)))]
     case let r as OffsetFetchRequest: [.offsetFetch(r)]
     case let r as OffsetDeleteRequest: [.offsetDelete(r)]
     case let r as ListGroupsRequest: [.listGroups(r, among: ["", "g"])]

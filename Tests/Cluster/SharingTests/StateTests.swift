@@ -1,0 +1,106 @@
+import Primitives
+import Sharing
+import Testing
+
+@Suite final class StateTests {
+  private let key = ShareKey(group: "jobs:all", TopicIDPartition(TopicID(high: 7, low: 7), PartitionID(0)))
+  private var shard = StateShard(pruneInterval: .seconds(60)) { _ in true }
+  private var log: [StateRecord] = []
+
+  init() {
+    var effects: [StateShard.Effect] = []
+    shard.loaded(in: .zero, at: .zero, into: &effects)
+    ask(.initialize(stateEpoch: 0, start: .zero))
+    ask(.read(LeaderEpoch(1)))
+  }
+
+  /// Each append is replicated at once.
+  @discardableResult
+  private func send(_ request: StateShard.Request) -> StateAnswer? {
+    var effects: [StateShard.Effect] = []
+    shard.receive(1, request, wallClockMs: 0, into: &effects)
+    while let effect = effects.popLast() {
+      if case .reply(_, let answer) = effect { return answer }
+      guard case .append(let token, let records) = effect else { continue }
+      log += records
+      shard.appendEnded(token, .none, wallClockMs: 0, into: &effects)
+    }
+    return nil
+  }
+
+  @discardableResult
+  private func ask(_ action: StateRequest.Action) -> StateAnswer? { send(.state(StateRequest(key, action))) }
+
+  @discardableResult
+  private func write(start: Int64, leader: Int32 = 1) -> ErrorCode? {
+    let finished = StoredRange(offsets(start + 1..<start + 3), deliveries: 1, .accepted)
+    return ask(.write(stateEpoch: 0, LeaderEpoch(leader), start: Offset(start), [finished]))?.error
+  }
+
+  private func replay(from first: Int = 0) throws -> ShareStates {
+    var states = ShareStates()
+    for record in log[first...] { try states.replay(record) }
+    return states
+  }
+
+  @Test func aReadFencesEarlierLeaders() {
+    #expect(write(start: 5) == ErrorCode.none)
+    #expect(ask(.read(LeaderEpoch(2)))?.start == Offset(5))
+    #expect(write(start: 9) == .fencedLeaderEpoch)
+    #expect(ask(.read(LeaderEpoch(1)))?.error == .fencedLeaderEpoch)
+  }
+
+  @Test func aLateWriteOrInitializationUndoesNothing() {
+    write(start: 20)
+    write(start: 5)
+    ask(.initialize(stateEpoch: 0, start: .zero))
+    #expect(ask(.summarize)?.start == Offset(20))
+    #expect(ask(.summarize)?.finishedCount == 2)
+  }
+
+  @Test func aResetFencesTheLeaderThatHasNotHeardOfIt() {
+    write(start: 20)
+    ask(.initialize(stateEpoch: 1, start: Offset(3)))
+    #expect(write(start: 30) == .fencedStateEpoch)
+    #expect(ask(.summarize)?.start == Offset(3))
+  }
+
+  @Test func afterARewriteNoEarlierRecordIsNeeded() throws {
+    write(start: 5)
+    let rewriteBegins = log.count
+    #expect(send(.rewrite)?.error == ErrorCode.none)
+    write(start: 7)
+    #expect(try replay() == shard.states)
+    #expect(try replay(from: rewriteBegins) == shard.states)
+    #expect(shard.states[key]?.start == Offset(7))
+  }
+
+  @Test func aDeletedStateStaysDeleted() throws {
+    write(start: 5)
+    ask(.delete)
+    #expect(write(start: 9) == StateAnswer.missing)
+    #expect(try replay().all.isEmpty)
+  }
+
+  /// The expected value is computed for each offset alone: the higher count wins, and then the higher outcome.
+  @Test(arguments: 1...50 as ClosedRange<UInt64>) func theOrderOfWritesDoesNotMatter(_ seed: UInt64) {
+    var random = RandomSource(seed: seed)
+    let writes = (0..<8).map { _ in
+      let first = Int64.random(in: 0..<20, using: &random)
+      return StoredRange(
+        offsets(first..<first + .random(in: 1...8, using: &random)), deliveries: .random(in: 1...2, using: &random),
+        [.available, .accepted, .archived].randomElement(using: &random) ?? .available)
+    }
+    func rank(of offset: Int64, in ranges: [StoredRange]) -> Int? {
+      ranges.filter { $0.offsets.contains(Offset(offset)) }.map { Int($0.deliveries) * 10 + Int($0.outcome.rawValue) }.max()
+    }
+    var inOrder = ShareState(stateEpoch: 0, start: .zero)
+    var shuffled = inOrder
+    inOrder.merge(start: Offset(4), writes)
+    shuffled.merge(start: .zero, writes.shuffled(using: &random))
+    shuffled.merge(start: Offset(4), [])
+    #expect(inOrder == shuffled)
+    #expect((4..<30).map { rank(of: $0, in: inOrder.ranges) } == (4..<30).map { rank(of: $0, in: writes) })
+    #expect(zip(inOrder.ranges, inOrder.ranges.dropFirst()).allSatisfy { $0.offsets.upperBound <= $1.offsets.lowerBound })
+  }
+}
