@@ -28,7 +28,7 @@ package struct Delivery {
     }
     var range = ShareFetchResponse.AcquiredRecords()
     range.firstOffset = offsets.lowerBound.rawValue
-    range.lastOffset = offsets.upperBound.rawValue - 1
+    range.lastOffset = (offsets.upperBound - 1).rawValue
     range.deliveryCount = deliveries
     ranges.append(range)
   }

@@ -33,7 +33,7 @@ package struct StoredRange: Equatable, Sendable {
   package var batch: StateBatch {
     var batch = StateBatch()
     batch.firstOffset = offsets.lowerBound.rawValue
-    batch.lastOffset = offsets.upperBound.rawValue - 1
+    batch.lastOffset = (offsets.upperBound - 1).rawValue
     batch.deliveryState = outcome.rawValue
     batch.deliveryCount = deliveries
     return batch
@@ -81,6 +81,8 @@ package struct ShareState: Equatable, Sendable {
     }
     for range in new where range.offsets.upperBound > start { merge(range) }
   }
+
+  mutating func countSnapshot() { snapshotEpoch = snapshotEpoch.adding(clamping: 1) }
 
   /// Forgets what it says about the offsets from `end` on, because the log has lost these records.
   package mutating func cut(at end: Offset) {

@@ -123,7 +123,7 @@ package struct StateShard: Sendable {
     into effects: inout [Effect]
   ) {
     var changes = changes
-    for index in changes.indices { changes[index].state?.snapshotEpoch &+= 1 }
+    for index in changes.indices { changes[index].state?.countSnapshot() }
     let records = changes.map { $1?.snapshot(of: $0, wallClockMs: wallClockMs) ?? ShareState.tombstone(of: $0) }
     append(records, Append(changes: changes, request: request, rewrite: rewrite?.request), into: &effects)
   }

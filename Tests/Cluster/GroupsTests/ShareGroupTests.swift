@@ -40,10 +40,10 @@ import Wire
 
   /// Does what the group has asked of the share coordinators, and returns it.
   @discardableResult
-  private func runErrand(failing failures: Set<TopicIDPartition> = []) -> [TopicIDPartition: ShareErrand.Task] {
+  private func runErrand(failing failures: Set<TopicIDPartition> = []) -> [TopicIDPartition: ShareErrand.Step] {
     guard let errand = world.errands.popLast() else { return [:] }
     ask(.errandEnded(errand, failures: failures))
-    return errand.tasks
+    return errand.steps
   }
 
   @Test func aPartitionIsAssignedOnlyWhenItsStateExists() {

@@ -61,7 +61,8 @@ import Wire
     return request
   }
 
-  private func send(_ request: ShareFetchRequest, timeout: TimeSpan = .seconds(15)) -> ShareFetchResponse.PartitionData? {
+  private func send(_ request: ShareFetchRequest, timeout: TimeSpan = .seconds(15)) -> ShareFetchResponse.PartitionData?
+  {
     sessionEpoch = request.shareSessionEpoch + 1
     return cluster.ask(leader, request, version: 2, timeout: timeout)?.responses.first?.partitions.first
   }
@@ -101,10 +102,13 @@ import Wire
   @Test func aRequestOutOfTurnOrPastTheLimitGetsKafkasError() throws {
     try reset(to: 0)
     func code(_ epoch: Int32, _ member: String) -> ErrorCode? {
-      cluster.ask(leader, request(epoch: epoch, member: member), version: 2).flatMap { ErrorCode(rawValue: $0.errorCode) }
+      cluster.ask(leader, request(epoch: epoch, member: member), version: 2).flatMap {
+        ErrorCode(rawValue: $0.errorCode)
+      }
     }
     #expect(code(1, "ann") == .shareSessionNotFound)
-    #expect([code(0, "ann"), code(0, "bob"), code(0, "cy")] == [ErrorCode.none, ErrorCode.none, .shareSessionLimitReached])
+    #expect(
+      [code(0, "ann"), code(0, "bob"), code(0, "cy")] == [ErrorCode.none, ErrorCode.none, .shareSessionLimitReached])
     #expect(code(2, "ann") == .invalidShareSessionEpoch)
     #expect([code(-1, "ann"), code(0, "cy")] == [ErrorCode.none, ErrorCode.none])
   }

@@ -92,7 +92,8 @@ import Testing
         [.available, .accepted, .archived].randomElement(using: &random) ?? .available)
     }
     func rank(of offset: Int64, in ranges: [StoredRange]) -> Int? {
-      ranges.filter { $0.offsets.contains(Offset(offset)) }.map { Int($0.deliveries) * 10 + Int($0.outcome.rawValue) }.max()
+      ranges.filter { $0.offsets.contains(Offset(offset)) }.map { Int($0.deliveries) * 10 + Int($0.outcome.rawValue) }
+        .max()
     }
     var inOrder = ShareState(stateEpoch: 0, start: .zero)
     var shuffled = inOrder
@@ -101,6 +102,7 @@ import Testing
     shuffled.merge(start: Offset(4), [])
     #expect(inOrder == shuffled)
     #expect((4..<30).map { rank(of: $0, in: inOrder.ranges) } == (4..<30).map { rank(of: $0, in: writes) })
-    #expect(zip(inOrder.ranges, inOrder.ranges.dropFirst()).allSatisfy { $0.offsets.upperBound <= $1.offsets.lowerBound })
+    #expect(
+      zip(inOrder.ranges, inOrder.ranges.dropFirst()).allSatisfy { $0.offsets.upperBound <= $1.offsets.lowerBound })
   }
 }

@@ -165,7 +165,7 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
 private let reached = [
   "Backup", "BackupRounds",
   "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups", "Transactions", "Metadata",
-  "LogStore", "Journaling", "Peers", "MirrorLinks", "Histories",
+  "LogStore", "Journaling", "Peers", "MirrorLinks", "Histories", "Sharing",
   "Quorum", "Partitions", "Coordination", "Broker", "WireFormat", "Mirroring", "Tiering",
 ]
 

@@ -27,8 +27,8 @@ final class ShareErrandRunner {
   private func run(_ errand: ShareErrand, of shard: PartitionID) {
     let epoch = groups.coordinator.read(shard, \.servingEpoch) ?? nil
     let deadline = data.now + Self.patience
-    var failures = Set(errand.tasks.keys)
-    var waiting = errand.tasks.count + 1
+    var failures = Set(errand.steps.keys)
+    var waiting = errand.steps.count + 1
     func finish(_ count: Int) {
       guard waiting > 0 else { return }
       waiting -= count
@@ -39,8 +39,8 @@ final class ShareErrandRunner {
       createStateTopicIfMissing()
       return waiting > 0 && groups.coordinator.read(shard, \.servingEpoch) == epoch
     }
-    for (partition, task) in errand.tasks.sorted(by: { $0.key < $1.key }) {
-      perform(task, ShareKey(group: errand.group, partition), while: isWanted) { isDone in
+    for (partition, step) in errand.steps.sorted(by: { $0.key < $1.key }) {
+      perform(step, ShareKey(group: errand.group, partition), while: isWanted) { isDone in
         if isDone { failures.remove(partition) }
         finish(1)
       }
@@ -55,12 +55,12 @@ final class ShareErrandRunner {
   }
 
   private func perform(
-    _ task: ShareErrand.Task, _ key: ShareKey, while isWanted: @escaping () -> Bool, _ done: @escaping (Bool) -> Void
+    _ step: ShareErrand.Step, _ key: ShareKey, while isWanted: @escaping () -> Bool, _ done: @escaping (Bool) -> Void
   ) {
     func call(_ action: StateRequest.Action, _ then: @escaping (StateAnswer) -> Void) {
       calls.call(StateRequest(key, action), while: isWanted, then)
     }
-    switch task {
+    switch step {
     case .delete: call(.delete) { done($0.error == .none) }
     case .create(let start):
       // With the lowest epoch, it replaces no state.

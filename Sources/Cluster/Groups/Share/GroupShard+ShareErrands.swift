@@ -58,11 +58,11 @@ extension GroupShard {
       for index in 0..<Int32(count) where checksAll || !topic.initialized.contains(index) {
         // Everything in an added partition is new to the group, and so is everything if its state is lost.
         let start = topic.initializing.contains(index) ? Offset.none : .zero
-        errand.tasks[TopicIDPartition(id, PartitionID(index))] = topic.isDeleting ? .delete : .create(start)
+        errand.steps[TopicIDPartition(id, PartitionID(index))] = topic.isDeleting ? .delete : .create(start)
       }
     }
-    for (partition, start) in group.errands.order?.request.newStarts ?? [:] { errand.tasks[partition] = .reset(start) }
-    guard !errand.tasks.isEmpty || group.errands.order != nil else { return }
+    for (partition, start) in group.errands.order?.request.newStarts ?? [:] { errand.steps[partition] = .reset(start) }
+    guard !errand.steps.isEmpty || group.errands.order != nil else { return }
     if checksAll {
       group.errands.nextCheck = time.now + configuration.share.sessionTimeout(facts.settings(ofGroup: group.id))
     }
@@ -87,8 +87,8 @@ extension GroupShard {
     var revision = ShareRevision(of: group, in: self)
     let known = revision.topics
     let failedTopics = Set(failures.map(\.topic))
-    for (id, task) in errand.tasks where !failures.contains(id) {
-      guard task != .delete else {
+    for (id, step) in errand.steps where !failures.contains(id) {
+      guard step != .delete else {
         if !failedTopics.contains(id.topic) { revision.topics[id.topic] = nil }
         continue
       }

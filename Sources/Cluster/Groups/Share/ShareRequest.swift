@@ -54,7 +54,7 @@ public enum ShareResponse: Sendable, Equatable {
 
 /// Work for the share coordinators, which store the group's positions.
 public struct ShareErrand: Sendable, Equatable {
-  public enum Task: Sendable, Equatable {
+  public enum Step: Sendable, Equatable {
     /// Creates the state with this start, unless there is one.
     case create(Offset)
     /// Replaces the state by one with this start.
@@ -63,7 +63,7 @@ public struct ShareErrand: Sendable, Equatable {
   }
 
   public let group: String
-  public internal(set) var tasks: [TopicIDPartition: Task] = [:]
+  public internal(set) var steps: [TopicIDPartition: Step] = [:]
   /// Tells it from earlier ones, also of earlier leader epochs.
   let number: UInt64
 }
