@@ -128,7 +128,7 @@ extension GroupRequest {
   var refusalByShareGroup: ErrorCode? {
     switch self {
     case .joinGroup: .inconsistentGroupProtocol
-    case .syncGroup, .heartbeat, .leaveGroup: .unknownMemberId
+    case .syncGroup, .heartbeat: .unknownMemberId
     case .consumerHeartbeat, .offsetCommit, .offsetDelete: .groupIdNotFound
     default: nil
     }
