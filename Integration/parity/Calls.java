@@ -12,7 +12,7 @@ import org.apache.kafka.common.serialization.*;
 
 /**
  * Makes the same calls on several new, secure clusters of one broker. Each argument is a cluster's directory, which
- * gets the file answers.txt. Prints the methods of Admin, Consumer and Producer that were never called.
+ * gets the file answers.txt. Prints the methods of the four kinds of client that were never called.
  */
 class Calls {
   static final TopicPartition POSTS = new TopicPartition("posts", 0);
@@ -37,7 +37,8 @@ class Calls {
     Stream.of(directories)
         .map(directory -> CompletableFuture.runAsync(() -> callAll(directory), work -> new Thread(work).start()))
         .toList().forEach(CompletableFuture::join);
-    Stream.of(Admin.class, Consumer.class, Producer.class).flatMap(type -> Stream.of(type.getMethods()))
+    Stream.of(Admin.class, Consumer.class, Producer.class, ShareConsumer.class)
+        .flatMap(type -> Stream.of(type.getMethods()))
         .filter(method -> Modifier.isAbstract(method.getModifiers()) && !called.contains(method))
         .forEach(method -> System.out.println("never called: " + method.getName()));
   }
@@ -51,6 +52,7 @@ class Calls {
         new ConsumerCalls(calls, "classic").run();
         new ConsumerCalls(calls, "consumer").run();
         new GroupCalls(calls).run();
+        new ShareCalls(calls).run();
         new SettingCalls(calls).run();
         new SecurityCalls(calls).run();
         new ClusterCalls(calls).run();
@@ -130,6 +132,14 @@ class Calls {
   Consumer<String, String> consumer(String... lines) throws Exception {
     var text = new StringDeserializer();
     return watched(Consumer.class, new KafkaConsumer<>(properties(lines), text, text));
+  }
+
+  /** It refuses the settings about offsets that other consumers have. */
+  ShareConsumer<String, String> shareConsumer(String... lines) throws Exception {
+    var text = new StringDeserializer();
+    var properties = properties(lines);
+    properties.keySet().removeAll(Set.of("enable.auto.commit", "auto.offset.reset"));
+    return watched(ShareConsumer.class, new KafkaShareConsumer<>(properties, text, text));
   }
 
   private Properties properties(String... lines) throws Exception {

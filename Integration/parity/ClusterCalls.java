@@ -35,7 +35,7 @@ record ClusterCalls(Calls calls) {
   private void features() {
     calls.ask("describeFeatures", a -> a.describeFeatures());
     var dry = new UpdateFeaturesOptions().validateOnly(true);
-    for (var feature : List.of("transaction.version", "group.version", "metadata.version", "unknown")) {
+    for (var feature : List.of("transaction.version", "group.version", "share.version", "metadata.version", "unknown")) {
       for (var type : List.of(FeatureUpdate.UpgradeType.UPGRADE, FeatureUpdate.UpgradeType.SAFE_DOWNGRADE)) {
         for (short level : new short[] {0, 1, 2, 99}) {
           calls.ask("updateFeatures " + feature + " " + type + " " + level,

@@ -6,16 +6,20 @@ import org.apache.kafka.common.*;
 /** What an operator does with groups. */
 record GroupCalls(Calls calls) {
   void run() {
+    list("at first");
+    calls.ask("deleteConsumerGroups unknown", a -> a.deleteConsumerGroups(List.of("missing", "")));
+    for (var group : List.of("classic-static", "consumer-static", "classic-alone", "missing", "")) tryAll(group);
+  }
+
+  void list(String when) {
     Map.of(
         "all", new ListGroupsOptions(), "of consumers", ListGroupsOptions.forConsumerGroups(),
         "stable", new ListGroupsOptions().inGroupStates(Set.of(GroupState.STABLE)),
         "empty", new ListGroupsOptions().inGroupStates(Set.of(GroupState.EMPTY)),
         "classic", new ListGroupsOptions().withTypes(Set.of(GroupType.CLASSIC)),
         "shared", ListGroupsOptions.forShareGroups()
-    ).forEach((name, filter) -> calls.ask("listGroups " + name, a -> texts(a.listGroups(filter).all().get())));
-    calls.ask("listConsumerGroups", a -> texts(a.listConsumerGroups().all().get()));
-    calls.ask("deleteConsumerGroups unknown", a -> a.deleteConsumerGroups(List.of("missing", "")));
-    for (var group : List.of("classic-static", "consumer-static", "classic-alone", "missing", "")) tryAll(group);
+    ).forEach((name, filter) -> calls.ask("listGroups " + name + " " + when, a -> texts(a.listGroups(filter).all().get())));
+    calls.ask("listConsumerGroups " + when, a -> texts(a.listConsumerGroups().all().get()));
   }
 
   private static List<String> texts(Collection<?> items) { return items.stream().map(Object::toString).toList(); }

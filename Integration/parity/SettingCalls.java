@@ -14,6 +14,12 @@ record SettingCalls(Calls calls) {
     alter("BROKER:", "SET log.retention.ms 900000000", "SET log.retention.ms x", "SET node.id 2");
     alter("BROKER:1", "SET log.retention.ms 800000000", "SET min.insync.replicas 1", "SET log.dirs x", "SET unknown 1");
     alter("GROUP:readers", "SET consumer.session.timeout.ms 50000", "SET consumer.session.timeout.ms 1", "SET unknown 1");
+    alter("GROUP:readers", "SET share.auto.offset.reset by_duration:PT1H", "SET share.auto.offset.reset by_duration:1",
+        "SET share.auto.offset.reset none", "SET share.isolation.level x", "SET share.delivery.count.limit 11",
+        "SET share.record.lock.duration.ms 15000", "SET share.record.lock.duration.ms 14999",
+        "SET share.partition.max.record.locks 4001", "SET share.session.timeout.ms 1");
+    alter("GROUP:writers", "SET errors.deadletterqueue.topic.name dlq.jobs", "SET streamsocial.retry.backoff.ms 100",
+        "DELETE errors.deadletterqueue.topic.name;DELETE streamsocial.retry.backoff.ms");
     alter("CLIENT_METRICS:all", "SET interval.ms 5000", "SET interval.ms 1", "SET match x", "SET unknown 1");
     alter("BROKER_LOGGER:1", "SET unknown INFO");
     var unknown = List.of("TOPIC:missing", "TOPIC:a b", "TOPIC:", "GROUP:", "CLIENT_METRICS:", "UNKNOWN:x");

@@ -1,4 +1,4 @@
-"""Java's Admin, Consumer and Producer get the same answers from our broker as from Apache Kafka.
+"""Java's Admin, Consumer, ShareConsumer and Producer get the same answers from our broker as from Apache Kafka.
 
 The calls are in Integration/parity. All fields of all results are compared, and the classes of errors.
 """
@@ -19,30 +19,40 @@ PROPERTIES = [
     "group.consumer.heartbeat.interval.ms=100",
     "group.consumer.min.heartbeat.interval.ms=100",
     "group.initial.rebalance.delay.ms=0",
+    "group.share.heartbeat.interval.ms=100",
+    "group.share.min.heartbeat.interval.ms=100",
     "log.retention.ms=-1",
     "num.partitions=1",
     "offsets.topic.num.partitions=1",
+    "share.coordinator.state.topic.num.partitions=1",
     "transaction.state.log.num.partitions=1",
 ]
 QUICK_JVM = ["-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC"]
 
 # The keys of both tables are words of the protocol's page.
 NOT_SERVED = {
-    "Share groups and streams groups": r".*(Share|Streams)Group.*",
+    "Streams groups": r".*StreamsGroup.*",
     "delegation tokens": r".*DelegationToken",
     "Several log directories": r"alterReplicaLogDirs",
 }
 DIFFERENCES = {
-    "Share groups and streams groups": r"describeFeatures.*/(share|streams)\.version/.*",
+    "Streams groups": r"describeFeatures.*/streams\.version/.*",
     "Voters' directory ids": r"describeMetadataQuorum/.*/replicaDirectoryId",
     "BROKER_LOGGER": r"\w+ BROKER_LOGGER(/future|:1|:1 SET unknown INFO)",
     "Voters can also be changed": r"removeRaftVoter unknown/result",
     "a running broker cannot be unregistered": r"unregisterBroker running/future",
-    "assigned as soon as members or topics change": r"describeConsumerGroups .*/targetAssignmentEpoch",
+    "assigned as soon as members or topics change": (
+        r"describeConsumerGroups .*/targetAssignmentEpoch|describeShareGroups .*/(group|member|targetAssignment)Epoch"
+    ),
+    "stores a partition's start before": r"listShareGroupOffsets .*'workers'.*/jobs-1(/\w+)?",
+    "the first unfinished record": r"listShareGroupOffsets .*'workers'.*/jobs-0/startOffset",
+    "An empty group id has no positions": r"listShareGroupOffsets named '' at rest/.*",
+    "Dead letters": r"incrementalAlterConfigs GROUP:writers SET errors.deadletterqueue.topic.name dlq.jobs",
+    "streamsocial.retry.backoff.ms": r"incrementalAlterConfigs GROUP:writers SET streamsocial.retry.backoff.ms 100",
     "An unknown setting of a broker is rejected": r"incrementalAlterConfigs BROKER:1 SET unknown 1",
     "is not copied into the metadata": r"describeConfigs BROKER:/min.insync.replicas/.*|.*/min.insync.replicas/source",
     "The synonyms of a setting": (
-        r"describeConfigs (CLIENT_METRICS:.*|GROUP:.*/(share|streams|consumer.assignment).*|BROKER:1/log.retention.ms"
+        r"describeConfigs (CLIENT_METRICS:.*|GROUP:.*/(streams|\w+.assignment).*|BROKER:1/log.retention.ms"
         r"|TOPIC:small/(remote.*|.*replicas|segment.*ms|flush.ms|retention.ms))/synonyms.*"
     ),
     "Rights are checked first": (
