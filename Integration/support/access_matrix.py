@@ -5,6 +5,8 @@ user."""
 import json
 import time
 import uuid
+from collections.abc import Iterator
+from typing import Any
 
 from . import frames
 from .messages import ask
@@ -18,6 +20,8 @@ NO_ID = uuid.UUID(int=0)
 
 # An existing topic, a missing topic, and a group with a committed offset of the existing topic.
 SEEN, MISSING, READERS = "seen", "missing", "readers"
+# A share group. The first allowed AlterShareGroupOffsets creates it.
+WORKERS = "workers"
 
 
 def seen(operation):
@@ -192,6 +196,46 @@ def cases(topic_id):
     yield "DescribeAcls", 3, anything, sees
     yield "DeleteAcls", 3, {"filters": [anything]}, alters
     yield "CreateAcls", 3, {"creations": [entry(TOPIC, "", READ, STRANGER)]}, alters
+    yield from share_cases(topic_id)
+
+
+def share_fetch(topic_id: uuid.UUID, member: str) -> dict[str, Any]:
+    """Opens a session. With enough rights, it gets the topic's first record."""
+    topics = [{"topic_id": topic_id, "partitions": [{"partition_index": 0, "acknowledgement_batches": []}]}]
+    limits = {"max_wait_ms": 10000, "max_bytes": 1000, "max_records": 1, "batch_size": 1}
+    return {"group_id": WORKERS, "member_id": member, "topics": topics, "forgotten_topics": []} | limits
+
+
+def share_cases(topic_id: uuid.UUID) -> Iterator[tuple[str, int, dict[str, Any], list[Any]]]:
+    reads, describes, deletes = ((GROUP, WORKERS, operation) for operation in (READ, DESCRIBE, DELETE))
+    both = [SEEN, MISSING]
+    # The id belongs to another kind of group, so no member stays.
+    yield "ShareGroupHeartbeat", 1, {"group_id": READERS, "member_id": "member", "topics": both}, [
+        [readers(DESCRIBE)], [readers(READ), seen(READ)], [readers(READ), seen(DESCRIBE), missing(DESCRIBE)]]
+    starts = [{"topic_name": name, "partitions": [{"partition_index": 0, "start_offset": 0}]} for name in both]
+    yield "AlterShareGroupOffsets", 0, {"group_id": WORKERS, "topics": starts}, [
+        [deletes, seen(READ)], [reads, seen(READ)], [reads, seen(DESCRIBE), missing(READ)]]
+    yield "ShareGroupDescribe", 1, {"group_ids": [WORKERS]}, [[describes], [readers(DESCRIBE)]]
+    for topics in ([{"topic_name": name, "partitions": [0]} for name in both], None):
+        yield "DescribeShareGroupOffsets", 1, {"groups": [{"group_id": WORKERS, "topics": topics}]}, [
+            [describes], [describes, seen(DESCRIBE)], [seen(DESCRIBE)]]
+    yield "DeleteShareGroupOffsets", 0, {"group_id": WORKERS, "topics": [{"topic_name": name} for name in both]}, [
+        [deletes], [deletes, missing(READ), seen(DESCRIBE)], [reads, seen(READ)]]
+
+    def of_partition(**fields: object) -> dict[str, Any]:
+        return {"group_id": WORKERS, "topics": [{"topic_id": topic_id, "partitions": [fields]}]}
+
+    works = [[describes, seen(READ)], [reads, seen(DESCRIBE)], [reads, seen(READ)]]
+    yield "ShareFetch", 1, share_fetch(topic_id, "fetcher"), works
+    accepted = [{"first_offset": 0, "last_offset": 0, "acknowledge_types": [1]}]
+    yield "ShareAcknowledge", 1, of_partition(acknowledgement_batches=accepted), works
+
+    # Between brokers
+    acts = [[cluster(CLUSTER_ACTION)], [cluster(ALTER), (GROUP, WORKERS, ALL), seen(ALL)]]
+    yield "FindCoordinator", 6, {"key_type": 2, "coordinator_keys": [f"{WORKERS}:{'A' * 21}Q:0"]}, acts
+    for name in ("Initialize", "Read", "Write", "Delete"):
+        yield f"{name}ShareGroupState", 0, of_partition(state_epoch=99, state_batches=[]), acts
+    yield "ReadShareGroupStateSummary", 0, of_partition(), acts
 
 
 # MARK: access control entries

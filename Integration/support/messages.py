@@ -7,7 +7,7 @@ import kafka.protocol.consumer
 import kafka.protocol.metadata
 import kafka.protocol.producer
 
-from . import consumer_protocol
+from . import consumer_protocol, share_protocol
 from .frames import Connection
 
 _CLASSES = {
@@ -43,6 +43,9 @@ def ask(connection: Connection, name, version, body=None):
     """Sends one request and returns the response: `ask(connection, "DescribeAcls", 3, {"operation": 1, …})`."""
     if name in consumer_protocol.BY_NAME:
         return consumer_protocol.BY_NAME[name](connection, body)
+    if name in share_protocol.APIS:
+        assert version == share_protocol.APIS[name].version
+        return share_protocol.ask(connection, name, body)
     request = _CLASSES[f"{name}Request"]
     message = request[version](**_filled(request._struct.fields, body or {}))
     connection.correlation += 1

@@ -6,6 +6,7 @@ The expected answers were recorded from Apache Kafka 4.3.1. To record them again
 
 import json
 import os
+import uuid
 
 import confluent_kafka
 import pytest
@@ -41,18 +42,20 @@ def guarded(engine, start_cluster):
     broker that stands still for a moment is not fenced."""
     return start_cluster(
         properties=[AUTHORIZER, "allow.everyone.if.no.acl.found=true", "offsets.topic.num.partitions=1",
-                    "quota.window.num=2", "transaction.state.log.num.partitions=1", "broker.session.timeout.ms=10000"],
+                    "quota.window.num=2", "transaction.state.log.num.partitions=1", "broker.session.timeout.ms=10000",
+                    "share.coordinator.state.topic.num.partitions=1"],
         brokers=len(brokers(engine)),
     )
 
 
-def lead_transactions(guarded, connection, broker):
-    """Makes the broker the coordinator of all transactional ids."""
-    topic = {"name": "__transaction_state", "num_partitions": -1, "replication_factor": -1, "configs": [],
+def create_on(broker: int, connection: Connection, name: str, settings: dict[str, str]) -> uuid.UUID:
+    """Creates a topic with one partition, which only this broker has. Returns its id."""
+    topic = {"name": name, "num_partitions": -1, "replication_factor": -1,
+             "configs": [{"name": name, "value": value} for name, value in settings.items()],
              "assignments": [{"partition_index": 0, "broker_ids": [broker]}]}
     made = ask(connection, "CreateTopics", 7, {"topics": [topic], "timeout_ms": 15000, "validate_only": False})
     assert made["topics"][0]["error_code"] == 0, made
-    assert ManualProducer(guarded, "first", matrix.SEEN).init() == 0
+    return made["topics"][0]["topic_id"]
 
 
 @pytest.fixture
@@ -62,11 +65,11 @@ def prepared(guarded):
         group = {"group_id": matrix.READERS, "generation_id_or_member_epoch": -1, "member_id": "", "topics": []}
         until(lambda: connection.find_coordinator(matrix.READERS)[0] == 0, 30, "the group has a coordinator")
         broker = connection.find_coordinator(matrix.READERS)[1]
-        lead_transactions(guarded, connection, broker)
-        topic = {"name": matrix.SEEN, "num_partitions": -1, "replication_factor": -1, "configs": [],
-                 "assignments": [{"partition_index": 0, "broker_ids": [broker]}]}
-        made = ask(connection, "CreateTopics", 7, {"topics": [topic], "timeout_ms": 15000, "validate_only": False})
-        assert made["topics"][0]["error_code"] == 0, made
+        create_on(broker, connection, "__transaction_state", {})
+        assert ManualProducer(guarded, "first", matrix.SEEN).init() == 0
+        kept = {"cleanup.policy": "delete", "retention.ms": "-1", "retention.bytes": "-1"}
+        create_on(broker, connection, "__share_group_state", kept)
+        topic_id = create_on(broker, connection, matrix.SEEN, {})
         matrix.let_operator_in(connection)
     until(lambda: guarded.partitions(matrix.SEEN), 15, "the topic is there")
     with guarded.connect(broker) as connection:
@@ -77,7 +80,14 @@ def prepared(guarded):
             "the group has an offset")
         producer = {"transactional_id": None, "transaction_timeout_ms": 1, "producer_id": -1, "producer_epoch": -1}
         until(lambda: ask(connection, "InitProducerId", 4, producer)["error_code"] == 0, 30, "there are producer ids")
-    return broker, made["topics"][0]["topic_id"]
+    return broker, topic_id
+
+
+def open_share_session(connection: Connection, topic_id: uuid.UUID) -> dict[str, object]:
+    """Returns the fields with which the next request on the connection continues it."""
+    member = str(uuid.uuid4())
+    ask(connection, "ShareFetch", 1, matrix.share_fetch(topic_id, member))
+    return {"member_id": member, "share_session_epoch": 1}
 
 
 def answers(guarded, broker, topic_id):
@@ -88,7 +98,8 @@ def answers(guarded, broker, topic_id):
         for rights in [[], *tries]:
             matrix.grant(connections, rights)
             with Stranger(guarded.address(broker)) as stranger:
-                answer = matrix.essence(ask(stranger, name, version, body))
+                session = open_share_session(stranger, topic_id) if name == "ShareAcknowledge" else {}
+                answer = matrix.essence(ask(stranger, name, version, body | session))
             key = f"{name} v{version} with {matrix.label(rights)}"
             number = sum(other.startswith(key) for other in found)
             found[f"{key} ({number + 1})" if number else key] = answer
