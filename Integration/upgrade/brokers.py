@@ -1,5 +1,7 @@
 """Three brokers as plain processes, so that each can have another build."""
 
+import pathlib
+
 import confluent_kafka
 from confluent_kafka.admin import AdminClient
 
@@ -14,6 +16,14 @@ class Brokers(Nodes):
     def __init__(self, directory, servers):
         super().__init__(directory)
         self.servers = servers
+        self.programs: dict[int, pathlib.Path] = {}
+
+    def replace(self, broker: int, program: pathlib.Path) -> None:
+        """Stops the broker, starts it with this program, and waits until it is in sync."""
+        self.stop(broker)
+        self.launch(broker, program)
+        self.programs[broker] = program
+        self.wait_until_whole()
 
     def wait_until_whole(self, limit=90):
         """Waits until every partition has a leader and all replicas in sync."""
