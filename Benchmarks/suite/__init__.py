@@ -11,6 +11,7 @@ BENCHMARKS = {
     "partitions": ("partitions", "the recovery with thousands of partitions"),
     "transactions": ("transactions", "small transactions, and a killed coordinator"),
     "groups": ("groups", "how long a new member of a large group waits"),
+    "queues": ("queues", "a share group's speed and cost, and a killed leader, beside Apache Kafka"),
     "growth": ("growth", "fifty brokers, moves of replicas, and reads of old records"),
     "mirror": ("mirror", "a mirror's lag and speed, a switch and a promotion"),
     "bucket": ("bucket", "the cost of a bucket, reads from it, and what a new broker copies"),

@@ -23,6 +23,8 @@ KAFKA_PROPERTIES = (
     "controller.quorum.election.timeout.ms=1000",
     "controller.quorum.fetch.timeout.ms=2000",
 )
+# Apache Kafka's default of 9 s would be most of its pause.
+SHORT_SESSION = ("broker.session.timeout.ms=1500", "broker.heartbeat.interval.ms=300")
 KAFKA_VARIABLES = {"KAFKA_HEAP_OPTS": "-Xmx1G -Xms1G", "KAFKA_JVM_PERFORMANCE_OPTS": ""}
 SYNC_SETTING = "log.flush.interval.messages"
 # Its value for brokers that sync before they acknowledge, and for those that do not.

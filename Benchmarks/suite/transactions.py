@@ -16,13 +16,11 @@ from support.report import Failure, Report
 from support.transactions import coordinator
 
 from . import clients, jit
-from .engines import PARTITIONS, Engine, operate
+from .engines import PARTITIONS, SHORT_SESSION, Engine, operate
 from .jit import Figures
 from .options import announce, between, paced, rest
 
 TINY = clients.TINY | {"seconds": "0.2", "kills": "1"}
-# Apache Kafka's default of 9 s would be most of its pause.
-SHORT_SESSION = ("broker.session.timeout.ms=1500", "broker.heartbeat.interval.ms=300")
 
 
 class Load:

@@ -28,10 +28,10 @@ def command(client: str, name: str) -> list[str]:
     return java(f"{name.title()}.java") if client == "java" else [sys.executable, str(HERE / f"{name}.py")]
 
 
-def add_options(parser: argparse.ArgumentParser) -> None:
+def add_options(parser: argparse.ArgumentParser, default: tuple[str, ...] = CLIENTS) -> None:
     add = parser.add_argument
     add("--engines", type=some_of(ENGINES), default=ENGINES, help="streamsocial, kafka or both (both)")
-    add("--clients", type=some_of(CLIENTS), default=CLIENTS, help="java, librdkafka or both (both)")
+    add("--clients", type=some_of(CLIENTS), default=default, help=f"java, librdkafka or both ({','.join(default)})")
     add("--binaries", type=pathlib.Path, metavar="FOLDER", help="our build (.build/release)")
 
 
