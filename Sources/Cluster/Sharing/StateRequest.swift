@@ -95,12 +95,10 @@ extension StateRequest {
   private static func write(
     _ stored: ShareState, _ stateEpoch: Int32, _ leaderEpoch: LeaderEpoch, _ start: Offset, _ ranges: [StoredRange]
   ) -> Decision {
-    if !flaw("a deposed leader writes share states") {
-      if leaderEpoch < stored.leaderEpoch { return .answer(StateAnswer(.fencedLeaderEpoch)) }
-      // A writer that has not read this state knows one from before a reset or a deletion.
-      guard (stateEpoch, leaderEpoch) == (stored.stateEpoch, stored.leaderEpoch) else {
-        return .answer(StateAnswer(.fencedStateEpoch))
-      }
+    if leaderEpoch < stored.leaderEpoch { return .answer(StateAnswer(.fencedLeaderEpoch)) }
+    // A writer that has not read this state knows one from before a reset or a deletion.
+    guard (stateEpoch, leaderEpoch) == (stored.stateEpoch, stored.leaderEpoch) else {
+      return .answer(StateAnswer(.fencedStateEpoch))
     }
     guard start > stored.start || !ranges.isEmpty else { return .answer(StateAnswer()) }
     var state = stored

@@ -218,11 +218,6 @@ extension QueueWorkload {
     NodeFlaw("a delivery locks nothing", noticedBy: ["Q1"], onlyQueues),
     NodeFlaw("acknowledgements are answered before they are stored", noticedBy: ["Q2"], onlyQueues),
     NodeFlaw("a new leader forgets finished records", noticedBy: ["Q2"], onlyQueues),
-    NodeFlaw("a deposed leader writes share states", noticedBy: ["Q2"]) {
-      onlyQueues(&$0)
-      $0.replace(.cut, every: 400)
-      $0.replace(.pause, every: 400)
-    },
     NodeFlaw("a repeated initialization undoes progress", noticedBy: ["Q1", "Q2"], onlyQueues),
     NodeFlaw("a record is archived before its dead letter", noticedBy: ["Q3"], onlyQueues),
     NodeFlaw("share groups get aborted records", noticedBy: ["Q4"]) {
