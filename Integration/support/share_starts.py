@@ -1,42 +1,34 @@
 """The starts and settings of share groups, and a worker that accepts what it gets."""
 
-import struct
-
 import confluent_kafka
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource
 
 from .cluster import Cluster
-from .consumer_protocol import text
+from .share_protocol import Message, ask
 from .waiting import until
 
-# After the tags of the header, and the throttle time.
-BODY = 5
+
+def ask_coordinator(cluster: Cluster, group: str, name: str, request: Message) -> Message:
+    with cluster.connect(cluster.coordinator(group)) as connection:
+        return ask(connection, name, request)
 
 
 def set_start(cluster: Cluster, group: str, topic: str, offset: int, partition: int = 0) -> None:
     """Creates the group if there is none."""
-    row = struct.pack(">iq", partition, offset) + b"\0"
-    request = text(group) + b"\2" + text(topic) + b"\2" + row + b"\0\0"
+    row = {"partition_index": partition, "start_offset": offset}
+    request = {"group_id": group, "topics": [{"topic_name": topic, "partitions": [row]}]}
 
     def is_set() -> bool:
-        with cluster.connect(cluster.coordinator(group)) as connection:
-            response = connection.ask(91, 0, request, flexible=True)
-        response.take(BODY)
-        return bool(response.int16() == 0)
+        return bool(ask_coordinator(cluster, group, "AlterShareGroupOffsets", request)["error_code"] == 0)
 
     until(is_set, 120, f"{group} has a new start")
 
 
 def start_of(cluster: Cluster, group: str, topic: str, partition: int = 0) -> int:
     """Below zero if there is none, or if a coordinator is not ready."""
-    request = b"\2" + text(group) + b"\2" + text(topic) + b"\2" + struct.pack(">i", partition) + b"\0\0\0"
-    with cluster.connect(cluster.coordinator(group)) as connection:
-        response = connection.ask(90, 0, request, flexible=True)
-    response.take(BODY + 1 + len(text(group)))
-    if response.take(1) == b"\1":
-        return -1
-    response.take(len(text(topic)) + 16 + 1 + 4)
-    return int(response.int64())
+    request = {"groups": [{"group_id": group, "topics": [{"topic_name": topic, "partitions": [partition]}]}]}
+    (answer,) = ask_coordinator(cluster, group, "DescribeShareGroupOffsets", request)["groups"]
+    return int(answer["topics"][0]["partitions"][0]["start_offset"]) if answer["topics"] else -1
 
 
 def configure(cluster: Cluster, group: str, settings: dict[str, str]) -> None:
