@@ -224,7 +224,8 @@ let platform: [Target] = part(
     library(
       "BrokerLogs",
       ["Erasure", "Sinks", "Database", "Social", "KafkaClient", "ClusterConnection", "Records", "JSON", "Primitives"]),
-    library("ClusterErasure", ["Erasure", "ClusterQueries", "Sinks", "Social", "Settings", "Wire", "Primitives"]),
+    library(
+      "ClusterErasure", ["Erasure", "ClusterQueries", "Sinks", "Social", "Settings", "Records", "Wire", "Primitives"]),
     library(
       "Eraser",
       [

@@ -82,7 +82,10 @@ def follow_a_share_group(east, west):
     settings = {"share.delivery.count.limit": "3", "errors.deadletterqueue.topic.name": "dlq.posts"}
     east.create_topic("dlq.posts", 1, 1, [("errors.deadletterqueue.group.enable", "true")])
     configure(east, "mail", settings)
+    until(lambda: settings.items() <= settings_of(west, "mail").items(), 60, "the settings follow before any worker")
+    settings["share.delivery.count.limit"] = "4"
     set_start(east, "mail", "posts", 99)
+    configure(east, "mail", settings)
     until(lambda: start_of(west, "mail", "posts") == 5, 60, "the start is at the copy's end")
     set_start(east, "mail", "posts", 2)
     until(lambda: start_of(west, "mail", "posts") == 2, 60, "the start follows")

@@ -44,7 +44,14 @@ def test_groups_without_offsets_keep_their_records_and_dead_letters_get_no_copie
     configure(cluster, "workers", {copies: "true", "errors.deadletterqueue.topic.name": "dlq.actions"})
     said = refusal(machine, "--ignore-group", "workers")
     assert '"workers" copies records of user-actions to the topic dlq.actions' in said
-    configure(cluster, "workers", {copies: "false"})
+    cluster.create_topic("dlq.actions", 1, 1, [("errors.deadletterqueue.group.enable", "true")])
+    configure(cluster, "workers", {"share.auto.offset.reset": "earliest"})
+    rejecting = ["--share-group", "workers", "-n", 1, "--exec", "exit 65"]
+    machine.ok("consume", "user-actions", *rejecting, "-b", machine.brokers)
+    configure(cluster, "workers", {copies: "false", "errors.deadletterqueue.topic.name": "dlq.other"})
+    said = refusal(machine, "--ignore-group", "workers")
+    assert "dlq.actions has dead letters with copies of records of user-actions" in said
+    machine.ok("topics", "delete", "dlq.actions", "-b", machine.brokers)
     for partition in range(3):
         set_start(cluster, "workers", "user-actions", 1000, partition)
     machine.ok("erase", "--now", "--timeout", 120, "-b", machine.brokers)

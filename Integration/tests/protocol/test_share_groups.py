@@ -78,6 +78,24 @@ def test_rejected_and_exhausted_records_become_dead_letters(cluster: Cluster) ->
             letter(1, 1, "Offset rejected by client."), letter(2, 3, "Offset delivery count exceeded the threshold.")]
 
 
+def test_a_letter_has_its_records_headers_or_says_that_the_record_was_too_large(cluster: Cluster) -> None:
+    create_queue(cluster, "films", {"errors.deadletterqueue.copy.record.enable": "true"})
+    producer = confluent_kafka.Producer(
+        {"bootstrap.servers": cluster.bootstrap, "compression.type": "zstd", "message.max.bytes": 5_000_000,
+         "enable.idempotence": True})
+    for size in (10, 2_000_000):
+        producer.produce("films", b"x" * size, headers={"trace": b"7"})
+    assert producer.flush(60) == 0
+    with Worker(cluster.bootstrap, "films", "films") as worker:
+        worker.work(2, lambda _: REJECT)
+    until(lambda: position(cluster, "films") == (2, 0), 60, "both records are finished")
+
+    words = ["consume", "dlq.films", "--from-beginning", "-n", 2, "-f", "%v %h{%k=%v,}\\n", "-b", cluster.bootstrap]
+    small, large = cluster.command(*words).stdout.splitlines()
+    assert small.startswith("xxxxxxxxxx trace=7,__dlq.errors.topic=films,")
+    assert "xxx" not in large and "__dlq.errors.omitted=The record is larger" in large
+
+
 @pytest.mark.parametrize("role", ["leader", "coordinator"])
 def test_work_goes_on_after_a_kill_and_nothing_confirmed_returns(whole: Cluster, role: str) -> None:
     create_queue(whole, role)

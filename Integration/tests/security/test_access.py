@@ -120,6 +120,30 @@ def test_every_api_asks_for_the_rights_that_kafka_asks_for(guarded, prepared):
         f"{key}\n  here:  {json.dumps(here)}\n  Kafka: {json.dumps(there)}" for key, (here, there) in different.items())
 
 
+@pytest.mark.embedded_only
+def test_only_who_may_configure_the_cluster_directs_dead_letters(guarded, prepared):
+    def codes(name, value):
+        found = set()
+        for api, more in (("AlterConfigs", {}), ("IncrementalAlterConfigs", {"config_operation": 0})):
+            configs = [{"name": name, "value": value} | more]
+            resource = {"resource_type": 32, "resource_name": matrix.READERS, "configs": configs}
+            with Stranger(guarded.address(1)) as stranger:
+                answer = ask(stranger, api, 1, {"resources": [resource], "validate_only": True})
+            found.add(answer["responses"][0]["error_code"])
+        return found
+
+    def grant(*rights):
+        with guarded.connect(1) as first, guarded.connect(2) as second, guarded.connect(3) as third:
+            matrix.grant([first, second, third], rights)
+
+    grant(matrix.readers(matrix.ALTER_CONFIGS))
+    assert codes("share.delivery.count.limit", "3") == {0}
+    assert codes("errors.deadletterqueue.topic.name", "dlq.mine") == {CLUSTER_AUTHORIZATION_FAILED}
+    assert codes("errors.deadletterqueue.copy.record.enable", "true") == {CLUSTER_AUTHORIZATION_FAILED}
+    grant(matrix.readers(matrix.ALTER_CONFIGS), matrix.cluster(matrix.ALTER_CONFIGS))
+    assert codes("errors.deadletterqueue.topic.name", "dlq.mine") == {0}
+
+
 def test_a_page_of_topics_names_no_hidden_one(guarded, prepared):
     """Hidden topics neither fill a page nor appear as the start of the next one."""
     hidden = {"name": "unseen", "num_partitions": 1, "replication_factor": 1, "configs": [], "assignments": []}

@@ -14,6 +14,7 @@ final class GroupSettingsCopier {
   private let limits: GroupSettingLimits
   /// The names of the settings that each group last got.
   private var copied: [String: Set<String>] = [:]
+  private var deniedUntil = Instant.zero
 
   init(_ host: any MirrorHost) {
     self.host = host
@@ -22,6 +23,32 @@ final class GroupSettingsCopier {
   }
 
   func forgetGroups(except kept: Set<String>) { copied = copied.filter { kept.contains($0.key) } }
+
+  /// Copies the settings of groups that do not exist at the source, because no worker has come yet.
+  ///
+  /// - Parameter isWanted: whether a group is missing at the source, and its settings are this broker's to copy.
+  func copyUnusedGroups(from broker: RemoteBroker, _ round: OffsetRound, where isWanted: @escaping (String) -> Bool) {
+    guard data.now >= deniedUntil else { return }
+    round.countdown.expect()
+    broker.withVersion(of: ListConfigResourcesRequest.self, upTo: 1) { [weak self, weak broker] version in
+      // Brokers without version 1 have no share groups. If one does not answer, its list of groups fails, too.
+      guard version == 1, let broker else { return round.countdown.arrived() }
+      var request = ListConfigResourcesRequest()
+      request.resourceTypes = [32]
+      broker.send(request) { [weak broker] response in
+        defer { round.countdown.arrived() }
+        guard let self, let broker, let response else {
+          round.wait = round.wait ?? "the source has not listed the groups with settings"
+          return
+        }
+        // The source logs each denial.
+        if response.errorCode != 0 { self.deniedUntil = self.data.now + .seconds(60) }
+        for group in response.configResources.map(\.resourceName).sorted() where isWanted(group) {
+          self.copy(group, from: broker, round)
+        }
+      }
+    }
+  }
 
   func copy(_ group: String, from broker: RemoteBroker, _ round: OffsetRound) {
     round.countdown.expect()

@@ -61,11 +61,14 @@ final class OffsetCopier {
       status, definition.state, shards: host.groupShards, began: began, metadataOffset: data.cluster.offset)
     if !round.shards.isEmpty {
       round.countdown.expect()
+      var listed: Set<String> = []
       source.list(at: began) { [weak self] group, broker in
+        listed.insert(group.groupId)
         guard definition.copies(group: group.groupId) else { return }
         self?.fetch(group, from: broker, round)
-      } done: { reason in
+      } done: { [weak self] reason in
         round.wait = reason ?? round.wait
+        if reason == nil { self?.copySettings(ofGroupsExcept: listed, definition, round) }
         round.countdown.arrived()
       }
     }
@@ -81,6 +84,16 @@ final class OffsetCopier {
       self.localGroups.formIntersection(round.groups)
       self.shareGroups.formIntersection(round.shareGroups.union(self.abandoned))
       self.settings.forgetGroups(except: round.shareGroups)
+    }
+  }
+
+  private func copySettings(ofGroupsExcept listed: Set<String>, _ definition: MirrorDefinition, _ round: OffsetRound) {
+    guard round.state.isCopying, data.cluster.image.level(of: .shares) > 0,
+      let broker = link.brokers.first.flatMap({ link.broker($0, for: .catalog) })
+    else { return }
+    settings.copyUnusedGroups(from: broker, round) { [host] group in
+      let isMine = host.shard(ofGroup: group).map(round.shards.contains) == true
+      return isMine && !listed.contains(group) && definition.copies(group: group)
     }
   }
 

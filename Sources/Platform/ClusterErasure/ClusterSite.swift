@@ -98,9 +98,9 @@ package final class ClusterSite: ErasureSite {
     return try results + groups + [search.laggingReplicas(in: cluster)] + mirrors.all().map(search.mirror)
   }
 
-  /// Throws an `ErasureRefusal` while dead letters get copies of the platform's records.
+  /// Throws an `ErasureRefusal` while dead letters get or have copies of the platform's records.
   package func checkDeadLetters() throws {
-    try ReaderSearch(topics: topics).checkDeadLetters(in: cluster, ignored: options.ignoredGroups)
+    try DeadLetterSearch(topics: topics).check(cluster, ignored: options.ignoredGroups)
   }
 
   // MARK: - Deleting

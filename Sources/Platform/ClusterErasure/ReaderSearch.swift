@@ -1,7 +1,6 @@
 import ClusterQueries
 import Erasure
 import Primitives
-import Settings
 import Sinks
 
 /// Finds the groups, replicas and mirrors that need records, and how far each has come.
@@ -23,29 +22,6 @@ struct ReaderSearch {
           : try access.coordinators.assignedPartitions(of: group)
         for place in places where positions[place] == nil { positions[place] = 0 }
         return reader(.group(group.id), at: positions)
-      }
-    }
-  }
-
-  /// Throws if a share group writes records of the platform into its dead letters, where no erasure reaches them.
-  ///
-  /// - Parameter ignored: groups that need not be visible. If they are, they count like the others.
-  func checkDeadLetters(in cluster: ErasedCluster, ignored: [String]) throws {
-    try cluster.ask(about: .allTopics) { access in
-      for group in try access.coordinators.shareGroups() where group.offsets != nil || !ignored.contains(group.id) {
-        _ = try group.requireOffsets()
-        guard let read = try access.coordinators.topics(ofShareGroup: group).intersection(topics.names).min() else {
-          continue
-        }
-        let settings = try access.catalog.settings(of: .group(group.id))
-        let copies = GroupSettings.deadLetterCopiesRecord
-        guard settings[copies.name].flatMap(copies.usable)?.flag == true else { continue }
-        let name = settings[GroupSettings.deadLetterTopic.name] ?? ""
-        let target = name.isEmpty ? "its topic for dead letters" : "the topic \(name)"
-        throw ErasureRefusal(
-          description: "the share group \(group.id.debugDescription) copies records of \(read) to \(target), where "
-            + "erased words would stay. Set \(copies.name)=false with `streamsocial groups config`. Then delete "
-            + "\(target), create it anew, and erase again")
       }
     }
   }

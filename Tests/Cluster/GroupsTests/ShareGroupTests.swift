@@ -76,6 +76,27 @@ import Wire
     #expect(runErrand() == [partition(4): .create(.zero)])
   }
 
+  @Test func aPartitionThatIsAddedWithoutMembersIsNamed() {
+    beat("ann")
+    runErrand()
+    beat("ann", epoch: -1)
+    world.facts.topics["t"] = TopicFacts(id: GroupWorld.topicID, partitionCount: 5)
+    let token = ask(.partitions)
+    #expect(world.replies[token] == .share(.partitions(Set((0...3).map(partition)), added: [partition(4)])))
+  }
+
+  @Test func aTopicThatIsCreatedAnewUnderAMemberIsReadFromItsBeginning() {
+    beat("ann")
+    runErrand()
+    beat("ann")
+    let id = TopicID(high: 8, low: 8)
+    world.facts.topics["t"] = TopicFacts(id: id, partitionCount: 1)
+    beat("ann")
+    world.moveCoordinator()
+    beat("ann")
+    #expect(runErrand() == [TopicIDPartition(id, PartitionID(0)): .create(.zero)])
+  }
+
   @Test func aNewCoordinatorKnowsTheMembersAndDropsTheSilentOnes() {
     beat("ann")
     runErrand()

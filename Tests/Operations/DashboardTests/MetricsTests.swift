@@ -35,8 +35,8 @@ struct MetricsTests {
       })
   }
 
-  @Test func overtakenRecordsCountOnlyWithoutWorkers() async throws {
-    let cases: [(String, Int, Int64?)] = [("idle", 0, 30), ("busy", 2, 30), ("unknown", 0, nil)]
+  @Test func anUnknownNumberOfOvertakenRecordsHasNoSample() async throws {
+    let cases: [(String, Int, Int64?)] = [("idle", 0, 30), ("busy", 2, 0), ("unknown", 0, nil)]
     let groups = cases.map { name, members, overtaken -> GroupView in
       var group = GroupView(name: name, progress: .ok, since: 0)
       group.members = members

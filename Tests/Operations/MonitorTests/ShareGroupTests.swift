@@ -14,10 +14,12 @@ struct ShareGroupTests {
   /// One round. `positions` has a start and a lag for each of the first partitions.
   @discardableResult private mutating func look(
     _ positions: [(start: Int64?, lag: Int64?)], members: Int = 1, logStart: Int64 = 0,
+    workingOn topic: String = "user-actions",
     reports: [Int32: [ShareReport]]? = nil
   ) -> ClusterModel {
     var group = ClusterObservation.Group(name: "jobs", state: "Stable", coordinator: 1, members: members, type: "share")
     group.clients = ["m1": "resizer"]
+    group.assignedTopics = members > 0 ? [topic] : []
     group.positions = []
     for (index, one) in zip(Int32(0)..., positions) {
       if let start = one.start {
@@ -71,6 +73,11 @@ struct ShareGroupTests {
     #expect(book.list.firing.first?.summary.contains("up to 30 records") == true)
     look([(40, 60)], members: 0, logStart: 40)
     #expect(firing.isEmpty)
+  }
+
+  @Test mutating func aWorkerOfAnotherTopicHidesNoLoss() {
+    look([(10, 90)], logStart: 40, workingOn: "mails")
+    #expect(firing == ["RecordsDeletedUnfinished"])
   }
 
   @Test mutating func theLeadersFiguresAreSummedAndAFullWindowIsNoAlert() {

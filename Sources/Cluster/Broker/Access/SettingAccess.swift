@@ -1,6 +1,7 @@
 import Controller
 import Primitives
 import Security
+import Settings
 import Wire
 
 // Requests about settings require a right on the resource that has the settings.
@@ -12,6 +13,13 @@ extension Access {
     case 32: allows(operation, group: name)
     default: allowsOnCluster(operation)
     }
+  }
+
+  /// Brokers write dead letters with their own rights. So whoever directs a group's letters can copy the records of all
+  /// topics that the group will ever read, into any topic that takes letters.
+  fileprivate func allowsLetters(_ type: Int8, _ settings: [String]) -> Bool {
+    let directing = [GroupSettings.deadLetterTopic.name, GroupSettings.deadLetterCopiesRecord.name]
+    return type != 32 || !settings.contains(where: directing.contains) || allowsOnCluster(.alterConfigs)
   }
 }
 
@@ -26,6 +34,12 @@ private func denial<Row: SettingsResult>(settingsOf type: Int8, _ name: String) 
   return Row(type, name, code: code.rawValue, message: code.name)
 }
 
+private func denial<Row: SettingsResult>(lettersOf group: String) -> Row {
+  Row(
+    32, group, code: ErrorCode.clusterAuthorizationFailed.rawValue,
+    message: "The settings for dead letters also need AlterConfigs on the cluster, because letters copy records.")
+}
+
 extension DescribeConfigsRequest: AuthorizedRequest {
   mutating func authorize(_ access: Access, _ context: RequestContext) -> Permission<DescribeConfigsResponse> {
     let denied = resources.withdraw { access.allows(.describeConfigs, settingsOf: $0.resourceType, $0.resourceName) }
@@ -38,8 +52,13 @@ extension DescribeConfigsRequest: AuthorizedRequest {
 extension IncrementalAlterConfigsRequest: AuthorizedRequest {
   mutating func authorize(_ access: Access, _ context: RequestContext) -> Permission<IncrementalAlterConfigsResponse> {
     let denied = resources.withdraw { access.allows(.alterConfigs, settingsOf: $0.resourceType, $0.resourceName) }
-    return .without(denied) { response, denied in
+    let directing = resources.withdraw { resource in
+      access.allowsLetters(resource.resourceType, resource.configs.filter { $0.value != nil }.map(\.name))
+    }
+    guard !denied.isEmpty || !directing.isEmpty else { return .granted }
+    return .partly { response in
       response.responses += denied.map { denial(settingsOf: $0.resourceType, $0.resourceName) }
+      response.responses += directing.map { denial(lettersOf: $0.resourceName) }
     }
   }
 }
@@ -47,8 +66,13 @@ extension IncrementalAlterConfigsRequest: AuthorizedRequest {
 extension AlterConfigsRequest: AuthorizedRequest {
   mutating func authorize(_ access: Access, _ context: RequestContext) -> Permission<AlterConfigsResponse> {
     let denied = resources.withdraw { access.allows(.alterConfigs, settingsOf: $0.resourceType, $0.resourceName) }
-    return .without(denied) { response, denied in
+    let directing = resources.withdraw { resource in
+      access.allowsLetters(resource.resourceType, resource.configs.filter { $0.value != nil }.map(\.name))
+    }
+    guard !denied.isEmpty || !directing.isEmpty else { return .granted }
+    return .partly { response in
       response.responses += denied.map { denial(settingsOf: $0.resourceType, $0.resourceName) }
+      response.responses += directing.map { denial(lettersOf: $0.resourceName) }
     }
   }
 }

@@ -42,7 +42,7 @@ struct BrokerMirrorHost: MirrorHost {
 
   func starts(ofShareGroup group: String, _ done: @escaping ([TopicIDPartition: (Offset, wasFetched: Bool)]?) -> Void) {
     groups.ask(ShareRequest(group, .partitions)) { [sharePositions] response in
-      guard case .partitions(let initialized) = response else { return done(nil) }
+      guard case .partitions(let initialized, _) = response else { return done(nil) }
       sharePositions.summarize(initialized, of: group) { states in
         done(states?.mapValues { ($0.start, wasFetched: $0.leaderEpoch >= .zero) })
       }

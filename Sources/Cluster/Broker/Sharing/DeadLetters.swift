@@ -195,7 +195,8 @@ private struct LetterForm: Sendable {
     }
   }
 
-  /// Returns false if the batch is full. A record that does not fit even alone gets a letter without its content.
+  /// Returns false if the batch is full. A record that does not fit even alone gets a letter without its content,
+  /// and a header says so.
   private func add(_ record: Record, _ abandoned: Window.Abandoned, to builder: inout RecordBatchBuilder) -> Bool {
     let message =
       switch abandoned.cause {
@@ -206,14 +207,23 @@ private struct LetterForm: Sendable {
       ("topic", source.topic), ("partition", "\(source.partition)"), ("offset", "\(record.offset)"), ("group", group),
       ("delivery.count", "\(abandoned.deliveries)"), ("message", message),
     ].map { ("__dlq.errors.\($0)", Array($1.utf8)) }
-    let frame = headers.reduce(32) { $0 + 6 + $1.key.utf8.count + ($1.value?.count ?? 0) }
+    // Readers take the last header of a name, so the record's own ones come first.
+    let own: [RecordBatchBuilder.Header] = (copiesRecords ? (try? record.headers()) ?? [] : []).map {
+      (String(decoding: $0.key, as: UTF8.self), $0.value.map(Array.init))
+    }
+    let frame = (own + headers).reduce(32) { $0 + 10 + $1.key.utf8.count + ($1.value?.count ?? 0) }
     let content = copiesRecords ? (record.key?.count ?? 0) + (record.value?.count ?? 0) : 0
     let fits = builder.uncompressedSize + frame + content <= mostBytes
     guard fits || builder.isEmpty else { return false }
-    let hasContent = copiesRecords && fits
-    builder.append(
-      key: hasContent ? record.key.map(Array.init) : nil, value: hasContent ? record.value.map(Array.init) : nil,
-      headers: headers, timestamp: timestamp)
+    if copiesRecords, fits {
+      builder.append(
+        key: record.key.map(Array.init), value: record.value.map(Array.init), headers: own + headers,
+        timestamp: timestamp)
+    } else {
+      let reason = Array("The record is larger than max.message.bytes of this topic.".utf8)
+      let omission: [RecordBatchBuilder.Header] = copiesRecords ? [("__dlq.errors.omitted", reason)] : []
+      builder.append(key: nil, value: nil, headers: headers + omission, timestamp: timestamp)
+    }
     return true
   }
 }

@@ -61,10 +61,10 @@ final class ShareGroupsHandler {
     context.each(request.groups.once(by: \.groupId)) { [unowned self] asked in
       let place = answers.expect()
       self.ask(asked.groupId, .partitions, context) { [positions] response in
-        guard case .partitions(let initialized) = response else {
+        guard case .partitions(let initialized, let added) = response else {
           return answers.take(SharePositions.GroupRow(asked.groupId, response.error), place)
         }
-        positions.describe(asked, initialized: initialized, context.access) { answers.take($0, place) }
+        positions.describe(asked, initialized: initialized, added: added, context.access) { answers.take($0, place) }
       }
     } then: {
       answers.allAsked()

@@ -23,21 +23,27 @@ final class SharePositions {
     channels = BrokerChannels(data, network, purpose: "share-offsets")
   }
 
-  /// - Parameter initialized: the partitions for which the group has a state.
+  /// - Parameters:
+  ///   - initialized: the partitions for which the group has a state.
+  ///   - added: those that it will read from 0.
   func describe(
     _ asked: DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup, initialized: Set<TopicIDPartition>,
-    _ access: Access?, _ done: @escaping (GroupRow) -> Void
+    added: Set<TopicIDPartition>, _ access: Access?, _ done: @escaping (GroupRow) -> Void
   ) {
     var group = GroupRow(asked.groupId, (.none, nil))
-    let named = asked.topics?.map { ($0.topicName, $0.partitions) } ?? names(of: initialized, access)
+    let named = asked.topics?.map { ($0.topicName, $0.partitions) } ?? names(of: initialized.union(added), access)
     group.topics = named.map { blankRows(of: $0, $1, access) }
     let wanted = group.topics.flatMap { topic in
       topic.partitions.map { TopicIDPartition(topic.topicId, PartitionID($0.partitionIndex)) }
     }
     // States come first. In the other order, a lag could be below zero.
     summarize(initialized.intersection(wanted), of: group.groupId) { [self] states in
-      guard let states else { return done(GroupRow(group.groupId, (.coordinatorNotAvailable, nil))) }
-      offsets(of: states.filter { $0.value.start >= .zero }.keys.sorted(), at: -1) { ends in
+      guard var states else { return done(GroupRow(group.groupId, (.coordinatorNotAvailable, nil))) }
+      var unread = StateAnswer()
+      unread.start = .zero
+      unread.finishedCount = 0
+      for id in added.intersection(wanted) { states[id] = unread }
+      offsets(of: states.filter { $0.value.start >= .zero }.keys.sorted(), at: -1) { [states] ends in
         for place in group.topics.indices { Self.fill(&group.topics[place], states, ends) }
         done(group)
       }

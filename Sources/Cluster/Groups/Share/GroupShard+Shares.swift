@@ -11,10 +11,7 @@ extension GroupShard {
       switch request.action {
       case .heartbeat(let heartbeat): try self.heartbeat(heartbeat, asked, &group, at: time, into: &effects)
       case .describe: effects.append(.reply(asked.token, .share(.described(try describe(share: group)))))
-      case .partitions:
-        let topics = group.share?.topics.filter { facts.name(of: $0.key) != nil } ?? [:]
-        let partitions = Set(topics: topics.map { ($0.key, Array($0.value.initialized)) })
-        effects.append(.reply(asked.token, .share(.partitions(partitions))))
+      case .partitions: effects.append(.reply(asked.token, .share(partitions(of: group.share ?? ShareGroup()))))
       case .reset, .forget: try beginOrder(asked, &group, at: time, into: &effects)
       case .errandEnded(let errand, let failures):
         effects.append(.reply(asked.token, .share(.changed(failures: failures, unknownTopics: []))))
@@ -24,6 +21,15 @@ extension GroupShard {
       effects.append(.reply(asked.token, .share(request.refusal(error.code, error.message))))
     }
     keep(group)
+  }
+
+  private func partitions(of group: ShareGroup) -> ShareResponse {
+    let topics = group.topics.filter { facts.name(of: $0.key) != nil && !$0.value.isDeleting }
+    let added = topics.map { id, topic in
+      let all = 0..<Int32(facts.topic(named: topic.name)?.partitionCount ?? 0)
+      return (id, all.filter { !topic.initialized.contains($0) && !topic.initializing.contains($0) })
+    }
+    return .partitions(Set(topics: topics.map { ($0.key, Array($0.value.initialized)) }), added: Set(topics: added))
   }
 
   /// Throws unless the id belongs to a share group, or is free and `mayBeNew`.

@@ -138,7 +138,9 @@ extension SharedTopics {
       row.topicId = id
       row.topicName = topic.name
       row.partitions = topic.initializing.sorted()
-      if !row.partitions.isEmpty { value.initializingTopics.append(row) }
+      if !row.partitions.isEmpty || topic.initialized.isEmpty && !topic.isDeleting {
+        value.initializingTopics.append(row)
+      }
       row.partitions = topic.initialized.sorted()
       if !row.partitions.isEmpty { value.initializedTopics.append(row) }
       guard topic.isDeleting else { continue }

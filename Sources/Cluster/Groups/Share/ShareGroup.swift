@@ -115,7 +115,7 @@ typealias SharedTopics = [TopicID: SharedTopic]
 
 struct SharedTopic: Sendable, Equatable {
   var name: String
-  /// The partitions that the topic had when the group met it, until their states exist.
+  /// The partitions that begin where `share.auto.offset.reset` says, until their states exist. All others begin at 0.
   var initializing: Set<Int32> = []
   var initialized: Set<Int32> = []
   /// Whether its states must be deleted. Then it has no partitions here.

@@ -44,7 +44,8 @@ public struct ShareRequest: Sendable, Equatable {
 public enum ShareResponse: Sendable, Equatable {
   case heartbeat(ShareGroupHeartbeatResponse)
   case described(ShareGroupDescribeResponse.DescribedGroup)
-  case partitions(Set<TopicIDPartition>)
+  /// Those with a state, and those that will get one with the start 0 when a member comes.
+  case partitions(Set<TopicIDPartition>, added: Set<TopicIDPartition>)
   /// A reset or a deletion has ended. It had no effect on these partitions, or an unknown one.
   case changed(failures: Set<TopicIDPartition>, unknownTopics: Set<TopicID>)
   case refused(ErrorCode, message: String?)

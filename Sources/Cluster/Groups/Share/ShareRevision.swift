@@ -48,7 +48,9 @@ struct ShareRevision {
     let known = topics.count
     for name in names {
       guard let topic = facts.topic(named: name), topics[topic.id] == nil else { continue }
-      topics[topic.id] = SharedTopic(name: name, initializing: Set(0..<Int32(topic.partitionCount)))
+      // If members have been waiting for it, all its records are new to the group, like those of an added partition.
+      let isAwaited = group.members.values.contains { $0.topics.contains(name) }
+      topics[topic.id] = SharedTopic(name: name, initializing: isAwaited ? [] : Set(0..<Int32(topic.partitionCount)))
     }
     if topics.count > known { try checkRoom(for: .topics(topics)) }
   }
@@ -75,6 +77,7 @@ struct ShareRevision {
     subscription.clientId = context.clientID
     subscription.clientHost = context.clientHost
     if let names = request.subscribedTopicNames { subscription.subscribedTopicNames = Set(names).sorted() }
+    try meet(subscription.subscribedTopicNames)
     if subscription != member?.subscription {
       let change = ShareChange.subscription(member: id, subscription)
       guard change.heldBytes <= budget.batchBytes / 2 else {
@@ -84,7 +87,6 @@ struct ShareRevision {
       write(change)
       if subscription.subscribedTopicNames != member?.topics { needsNewEpoch = true }
     }
-    try meet(subscription.subscribedTopicNames)
   }
 
   mutating func remove(_ memberID: String) {

@@ -6,10 +6,10 @@ extension MonitorMetrics {
   func writeShareGroups(_ page: inout PrometheusWriter) {
     page.metric(
       "streamsocial_share_overtaken_records", .gauge,
-      "Offsets that were deleted ahead of a share group without members.")
+      "Offsets that were deleted ahead of a share group, in topics without a worker.")
     for group in report.model.groups.prefix(limits.groups) {
-      guard let members = group.members, let overtaken = group.overtaken else { continue }
-      page.sample(members == 0 ? overtaken : 0, PrometheusLabels("group", group.name))
+      guard let overtaken = group.overtaken else { continue }
+      page.sample(overtaken, PrometheusLabels("group", group.name))
     }
   }
 }

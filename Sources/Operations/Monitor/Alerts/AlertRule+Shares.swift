@@ -15,8 +15,7 @@ extension AlertRule {
 
   static func recordsDeletedUnfinished(_ context: Context) -> [Finding]? {
     shareGroups(context) { group in
-      // The brokers count such records only when a worker comes to them.
-      let overtaken = group.members == 0 ? group.overtaken : group.members.map { _ in 0 }
+      let overtaken = group.overtaken
       let lost = (group.share?.recentlyLost ?? 0).adding(clamping: overtaken ?? 0)
       guard lost > 0 else { return overtaken == nil ? .unknown() : .well() }
       let advice =

@@ -80,7 +80,8 @@ extension BrokerProbe {
           topic: position.topic, partition: position.partition, committed: position.committed, member: owner?.member,
           client: owner?.client)
       }, type: listed.type,
-      clients: Dictionary((listed.isShareGroup ? known?.members ?? [] : []).map { ($0.id, $0.clientID) }) { $1 })
+      clients: Dictionary((listed.isShareGroup ? known?.members ?? [] : []).map { ($0.id, $0.clientID) }) { $1 },
+      assignedTopics: listed.isShareGroup ? Set(owners.keys.map(\.topic)) : [])
   }
 
   /// Positions by group. Groups with unknown positions are missing.

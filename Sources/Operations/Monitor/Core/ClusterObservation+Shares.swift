@@ -27,8 +27,9 @@ extension ClusterObservation {
 extension ClusterObservation.Group {
   /// Nil if none are known, and some partitions are unknown.
   fileprivate func overtaken(in logs: [ClusterObservation.Place: ClusterObservation.Extent]) -> Int64? {
-    guard let positions else { return nil }
-    let counts = positions.map { position -> Int64? in
+    guard let positions, members != nil else { return nil }
+    // The brokers count such records themselves when a worker comes to them.
+    let counts = positions.filter { !assignedTopics.contains($0.topic) }.map { position -> Int64? in
       // A log's start is older than its end, and may be that of a deleted topic with the same name.
       guard let log = logs[.init(topic: position.topic, partition: position.partition)], let start = log.start,
         start <= log.end

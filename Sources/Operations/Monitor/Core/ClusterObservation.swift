@@ -58,6 +58,8 @@ public struct ClusterObservation: Sendable, Equatable {
     var partitionsWithoutStart: [ClusterHealth.TopicPartition] = []
     /// The client ids of a share group's members, by member id.
     var clients: [String: String] = [:]
+    /// The topics of which a share group's members have partitions.
+    var assignedTopics: Set<String> = []
   }
 
   /// A broker's log directories (DescribeLogDirs).

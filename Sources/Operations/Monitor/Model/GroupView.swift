@@ -45,7 +45,8 @@ public struct GroupView: Codable, Sendable, Equatable {
   public var partitions: [Partition]?
   /// Only for a share group, and only in the model. Apache Kafka does not report this.
   public var share: ShareView?
-  /// Only for a share group, and only in the model: its unfinished offsets below the logs' starts, at most.
+  /// Only for a share group, and only in the model: its unfinished offsets below the logs' starts, at most, in topics
+  /// without a worker.
   public var overtaken: Int64?
 
   public struct Partition: Codable, Sendable, Equatable {

@@ -40,7 +40,7 @@ extension GrowthTable {
 
 extension GroupView {
   fileprivate var hasTrouble: Bool {
-    if members == 0, let overtaken, overtaken > 0 { return true }
+    if let overtaken, overtaken > 0 { return true }
     guard let share else { return false }
     return share.recentlyDropped > 0 || share.recentlyLost > 0 || share.letterTrouble != nil
   }
