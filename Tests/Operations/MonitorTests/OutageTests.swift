@@ -115,6 +115,15 @@ import Testing
     #expect(model.verdict.word == .healthy)
   }
 
+  @Test mutating func aLoginThatMayNotSeeTheQuorumReportsNoOutage() {
+    let model = second {
+      $0.quorum = nil
+      $0.quorumIsDenied = true
+    }
+    #expect(reason("quorum-denied", model)?.text.contains("lacks Describe on the cluster") == true)
+    #expect(reason("no-controller", model) == nil)
+  }
+
   @Test mutating func deadClusterHasNoGreenFigures() {
     _ = second()
     cluster.alive = []

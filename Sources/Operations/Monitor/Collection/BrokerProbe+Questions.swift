@@ -29,6 +29,7 @@ extension BrokerProbe {
     var keepsLogDirectories = false
     var quorum: ControllerView?
     var quorumIsUnsupported = false
+    var quorumIsDenied = false
     /// Why this broker did not return the state of the quorum.
     var quorumFailure: String?
     var fenced: [ClusterState.Broker]?
@@ -161,6 +162,7 @@ extension BrokerProbe {
       if case .unsupported = error {
         reply.quorumIsUnsupported = true
       } else {
+        if case .refused(.clusterAuthorizationFailed, _) = error { reply.quorumIsDenied = true }
         reply.quorumFailure = "the quorum did not answer (\(error.brief))"
       }
     }

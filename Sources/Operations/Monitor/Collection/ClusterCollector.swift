@@ -293,6 +293,7 @@ actor ClusterCollector {
       observation.failures.append(failure)
     }
     observation.quorumIsUnsupported = replies.contains(where: \.quorumIsUnsupported)
+    observation.quorumIsDenied = replies.contains(where: \.quorumIsDenied)
     let fenced = (reaching + replies).compactMap(\.fenced).first
     observation.fencedBrokers = fenced?.map(\.id)
     if let fenced, fenced.contains(where: { probes[$0.id] == nil }) {

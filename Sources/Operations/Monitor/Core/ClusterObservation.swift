@@ -134,6 +134,8 @@ public struct ClusterObservation: Sendable, Equatable {
   public var quorum: ControllerView?
   /// The cluster has no quorum (a Kafka with ZooKeeper), so Metadata names the controller.
   public var quorumIsUnsupported = false
+  /// The login may not see the quorum.
+  var quorumIsDenied = false
   /// Registered brokers that the controller has fenced. Nil if not requested, because all expected brokers are members,
   /// or if the brokers are too old to tell.
   public var fencedBrokers: [Int32]?

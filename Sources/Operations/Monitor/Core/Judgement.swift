@@ -123,6 +123,10 @@ struct Judgement {
       return facts.observation.metadata?.namedController == nil
         ? none(.critical, .unavailable, "no active controller") : []
     }
+    if facts.observation.quorumIsDenied {
+      let text = "the quorum cannot be judged, because this login lacks Describe on the cluster"
+      return [Finding(code: "quorum-denied", subject: "", severity: .warning, text: text, word: .degraded)]
+    }
     // While the controller changes, the quorum does not answer for a moment.
     guard let silent = facts.quorumSilentFor, silent >= facts.quorumPatience else { return [] }
     if let voters = facts.voters, voters.living <= voters.total / 2 {
