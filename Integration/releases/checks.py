@@ -63,6 +63,7 @@ def commands(options: argparse.Namespace) -> dict[str, str]:
         "three-hosts": "scripts/test-three-hosts",
         # Without Apache Kafka, most of these tests would be skipped, and the rest would pass.
         "applications": ': "${KAFKA_HOME:?must name a folder with Apache Kafka 4}" && scripts/test-applications',
+        "slowest-tests": "scripts/test-slowest",
         "benchmarks": "scripts/test-benchmarks",
         "platform-faults": "scripts/test-platform-faults",
         "power": "scripts/test-power",

@@ -54,6 +54,9 @@ def unpack(archive: pathlib.Path, folder: pathlib.Path, bucket: Bucket) -> Any:
     """Puts the node into `folder/cluster`, and the objects into the bucket. Returns the recorded `contents`."""
     with tarfile.open(archive) as files:
         files.extractall(folder)
+    # A node that has not run for a day distrusts the clock, and would keep new records on its disk for an hour.
+    for checkpoint in folder.glob("cluster/*/data/*-checkpoint"):
+        checkpoint.touch()
     objects = folder / "objects"
     for path in filter(pathlib.Path.is_file, objects.rglob("*")):
         assert bucket.ask("PUT", f"/{path.relative_to(objects)}", path.read_bytes()) is not None

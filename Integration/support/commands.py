@@ -2,6 +2,7 @@
 
 import os
 import subprocess
+import tempfile
 
 
 class Ended:
@@ -18,9 +19,15 @@ class Ended:
 def run(program, *words, given=b"", limit=60, **environment):
     """Runs the command to its end, whatever its exit code."""
     given = given.encode() if isinstance(given, str) else given
-    process = subprocess.run(
-        [program, *map(str, words)], input=given, capture_output=True, timeout=limit, env={**os.environ, **environment}
-    )
+    with tempfile.TemporaryFile() as file:
+        # Python feeds a pipe 4 KiB at a time, which on a busy machine takes a second for each megabyte.
+        is_large = len(given) > 1 << 20
+        file.write(given)
+        file.seek(0)
+        process = subprocess.run(
+            [program, *map(str, words)], capture_output=True, timeout=limit, env={**os.environ, **environment},
+            **({"stdin": file} if is_large else {"input": given}),
+        )
     return Ended(process)
 
 

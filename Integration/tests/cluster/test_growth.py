@@ -79,6 +79,7 @@ def running(log, *words):
 
 
 @pytest.mark.kafka_tools
+@pytest.mark.release
 def test_all_founders_are_replaced_and_apache_kafka_starts_on_the_rest(start, kafka_tools, tmp_path):
     cluster = start()
     cluster.create_topic("wide", partitions=21)
@@ -278,6 +279,7 @@ def test_only_an_administrator_lets_a_node_into_a_secure_cluster(start, port, tm
 
 
 @pytest.mark.kafka_tools
+@pytest.mark.release
 def test_kafkas_tools_change_voters_and_throttle_a_move(start, kafka_tools, tmp_path):
     cluster = start()
     cluster.ask("balance", "off")

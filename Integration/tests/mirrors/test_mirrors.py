@@ -315,6 +315,7 @@ def test_the_guide_to_a_blue_green_upgrade(start: Start, folder: pathlib.Path) -
 
 
 @pytest.mark.kafka_tools
+@pytest.mark.release
 def test_the_guide_from_apache_kafka_and_kafka_on_our_directories(start: Start, folder: pathlib.Path) -> None:
     authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
     rights = (authorizer, "allow.everyone.if.no.acl.found=true")

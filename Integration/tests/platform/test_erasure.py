@@ -320,6 +320,7 @@ def test_the_platform_erases_postgres_by_itself(start_cluster):
 @pytest.mark.long
 @pytest.mark.kafka_tools
 @pytest.mark.skipif(not os.environ.get("KAFKA_HOME"), reason="skipped: KAFKA_HOME is not set")
+@pytest.mark.release
 def test_deleted_words_leave_apache_kafka(start_cluster):
     quick = ["log.retention.check.interval.ms=1000", "log.initial.task.delay.ms=1000"]
     cluster = start_cluster(engine="kafka", kafka_metrics=False, brokers=1, platform=True, properties=quick)

@@ -121,6 +121,7 @@ def document_about(gateway, post):
     return document
 
 
+@pytest.mark.release
 def test_schemathesis_finds_no_difference_from_the_document(gateway, tmp_path):
     (tmp_path / "schemathesis.toml").write_text(SETTINGS)
     (tmp_path / "openapi.json").write_text(json.dumps(document_about(gateway, fill(gateway))))

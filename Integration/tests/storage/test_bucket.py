@@ -409,6 +409,7 @@ def test_the_demo_checks_what_the_restore_says(buckets, scratch, port):
 
 
 @pytest.mark.kafka_tools
+@pytest.mark.release
 def test_apache_kafka_starts_only_after_the_download(buckets, start_cluster, kafka_tools, tmp_path):
     cluster = start_cluster(brokers=1, properties=next(buckets).properties() + QUICK)
     values = numbered("mine", 20)
