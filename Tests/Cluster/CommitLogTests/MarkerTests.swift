@@ -52,9 +52,12 @@ import Testing
 
   @Test func aMarkerOutlivesItsRecordsByTheDeleteRetention() throws {
     try writeFourTransactions()
-    #expect(try compact(after: 5000) == [1, 3, 5, 7])
-    #expect(try compact(after: 999) == [1, 3, 5, 7])
-    #expect(try compact(after: 1) == [1, 7])
+    // A producer's last five batches stay, and so do their markers.
+    for _ in 0..<4 { try write("later") }
+    try transaction("later", commit: true)
+    #expect(try compact(after: 5000) == [1, 3, 5, 7, 13])
+    #expect(try compact(after: 999) == [1, 3, 5, 7, 13])
+    #expect(try compact(after: 1) == [1, 7, 13])
     #expect(
       try contents(of: log).compactMap(\.key).filter { ["kept", "replaced", "aborted"].contains($0) } == [
         "kept", "replaced",
