@@ -10,7 +10,7 @@ import Wire
     var h = Harness()
     h.activate()
     let old: [String: Int16] = ["metadata.version": 30, "eligible.leader.replicas.version": 1]
-    #expect(h.image.features == old.merging(["group.version": 1, "transaction.version": 2]) { $1 })
+    #expect(h.image.features == old.merging(["group.version": 1, "share.version": 1, "transaction.version": 2]) { $1 })
     h.send(.resigned)
     let count = h.log.count
     h.activate()

@@ -160,7 +160,8 @@ extension Harness {
     listener.host = "127.0.0.1"
     listener.port = UInt16(truncatingIfNeeded: 9000 + id)
     request.listeners = [listener]
-    request.features = Feature.registered.filter { [Feature.metadata, .groups, .transactions].map(\.name).contains($0.name) }.map { known in
+    let following = Feature.registered.filter { Feature.following.map(\.name).contains($0.name) }
+    request.features = ([Feature.metadata] + following).map { known in
       var feature = BrokerRegistrationRequest.Feature()
       feature.name = known.name
       (feature.minSupportedVersion, feature.maxSupportedVersion) = (known.levels.lowerBound, known.levels.upperBound)

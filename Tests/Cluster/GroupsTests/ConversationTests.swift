@@ -56,7 +56,7 @@ func clientsHearWhatKafkaTellsThem(_ client: String) throws {
   }
   shard.handle(.loaded(epoch: .zero), at: .zero, wallClockMs: 0, into: &effects)
   #expect(effects == [])
-  #expect(own == 20)
+  #expect(own == 35)
   let member = try #require(shard.describeConsumerGroup("group-consumer").members.first)
   #expect(member.instanceId == "consumer-static" && member.memberEpoch == -2 && member.memberType == 1)
   #expect(shard.groups["group-consumer"]?.consumer?.owners.count == 3)

@@ -215,13 +215,13 @@ private func requests(group: String) -> [(GroupRequest, Int16)] {
   key.group = "g"
   let metadata = key.encodedWithPrefix(2, version: 0)
   let records: [([UInt8], [UInt8]?)] = [
-    ([], nil), ([0], nil), ([0, 1], [0, 4]), ([0, 11, 0, 1, 103], [0, 0, 0, 0, 0, 1]), ([0, 99], []),
+    ([], nil), ([0], nil), ([0, 1], [0, 4]), ([0, 17, 0, 1, 103], [0, 0, 0, 0, 0, 1]), ([0, 99], []),
     (metadata, [0, 77]), (metadata, [0, 3, 0xff]), (metadata, []), ([0, 2, 0x7f, 0xff], nil),
   ]
   for (key, value) in records {
     shard.handle(.replay(key: key, value: value, timestamp: 0), at: .zero, wallClockMs: 0, into: &effects)
   }
-  // Types 11 and 99 belong to other coordinators. The other seven are unreadable.
+  // Types 17 and 99 belong to other coordinators. The other seven are unreadable.
   let unreadable = effects.filter { if case .unreadableRecord = $0 { true } else { false } }
   #expect(unreadable.count == 7)
   #expect(effects.count == 7)

@@ -95,7 +95,7 @@ import Testing
     "broker.heartbeat.interval.ms", "broker.id", "broker.session.timeout.ms",
     "controller.quorum.election.timeout.ms", "controller.quorum.fetch.timeout.ms",
     "controller.quorum.request.timeout.ms", "default.replication.factor", "offsets.topic.segment.bytes",
-    "socket.request.max.bytes", "transaction.state.log.segment.bytes",
+    "share.coordinator.state.topic.segment.bytes", "socket.request.max.bytes", "transaction.state.log.segment.bytes",
   ]
 
   /// Types, minimums, and whether a setting can change while brokers run, are the same as in Kafka.
@@ -146,7 +146,7 @@ import Testing
 
   /// A setting that is not in the table would keep its default, whatever a file says.
   @Test func everyBrokerSettingIsInTheTable() throws {
-    let source = try ["Setting+Broker", "BucketSettings"].map {
+    let source = try ["Setting+Broker", "Setting+Shares", "BucketSettings"].map {
       try String(contentsOf: projectFile("Sources/Protocol/Settings/\($0).swift"), encoding: .utf8)
     }.joined()
     let names = source.matches(of: /Setting\(\s*"([a-z0-9.]+)"/).map { String($0.1) }

@@ -66,10 +66,11 @@ final class HostedWindow {
 
   // MARK: sessions
 
-  /// Returns the number of the write that must succeed before the session gets records. The group may have been reset
-  /// since the state was loaded, and only a write shows that.
-  func attach(_ session: ShareSession) -> Int {
-    sessions.append(session)
+  func attach(_ session: ShareSession) { sessions.append(session) }
+
+  /// Returns the number of the write that must succeed before a session begins to get records. The group may have been
+  /// reset since the state was loaded, and only a write shows that.
+  func requestWrite() -> Int {
     isWriteWanted = true
     schedule()
     return begunWrites + 1

@@ -43,7 +43,7 @@ final class ShareFetchHandler {
       for topic in request.topics {
         for named in topic.partitions {
           let part = session.part(TopicIDPartition(topic.topicId, PartitionID(named.partitionIndex)))
-          part.isFetched = true
+          session.fetch(part)
           if !named.acknowledgementBatches.isEmpty {
             operation.acknowledge(named.acknowledgementBatches, in: part, mayRenew: request.isRenewAck)
           }

@@ -7,9 +7,9 @@ final class ShareSession {
   final class Part {
     let id: TopicIDPartition
     /// False once the member has forgotten the partition. It may still acknowledge its records.
-    var isFetched = false
+    fileprivate(set) var isFetched = false
     fileprivate(set) var window: HostedWindow?
-    /// See `HostedWindow.attach`.
+    /// See `HostedWindow.requestWrite`.
     fileprivate(set) var awaitedWrite = 0
     /// The error in the last response. The same one does not end a long poll again.
     var toldError = ErrorCode.none
@@ -50,6 +50,11 @@ final class ShareSession {
     return part
   }
 
+  func fetch(_ part: Part) {
+    if !part.isFetched, let window = part.window, window.isCurrent { part.awaitedWrite = window.requestWrite() }
+    part.isFetched = true
+  }
+
   func forget(_ id: TopicIDPartition) {
     places[id]?.isFetched = false
     hasForgottenParts = true
@@ -83,7 +88,8 @@ final class ShareSession {
     guard partition.isLeader else { return .failure(.notLeaderOrFollower) }
     let window = group.window(of: partition)
     part.window = window
-    part.awaitedWrite = window.attach(self)
+    window.attach(self)
+    part.awaitedWrite = window.requestWrite()
     return .success(window)
   }
 
