@@ -347,6 +347,7 @@ def events(machine, count, last=None):
         return found
 
 
+@pytest.mark.alone
 def test_a_running_platform_moves_to_a_thousand_partitions(site):
     cluster, one = site.cluster, site.start(1)
     one.wait_until_current()

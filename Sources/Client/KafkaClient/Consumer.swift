@@ -95,9 +95,21 @@ public final class Consumer: Sendable {
 
   /// Reads these partitions from their first offset, without a group. To start elsewhere, call `seek` before you ask
   /// for records.
-  public init(
+  public convenience init(
     bootstrapServers: String, partitions: [(topic: String, partition: Int32)], settings: [ClientSetting] = [],
     security: ClientSecurity = .ofThisProcess, onTrouble: (@Sendable (ClientError) -> Void)? = nil
+  ) throws(ClientError) {
+    try self.init(
+      bootstrapServers: bootstrapServers, partitions: partitions, starts: [:], settings: settings, security: security,
+      onTrouble: onTrouble)
+  }
+
+  /// - Parameter starts: where to begin. librdkafka asks for the first offset of each other partition in a request of
+  ///   its own, and a busy broker takes many seconds for hundreds of them.
+  package init(
+    bootstrapServers: String, partitions: [(topic: String, partition: Int32)], starts: [TopicPartition: Int64],
+    settings: [ClientSetting], security: ClientSecurity = .ofThisProcess,
+    onTrouble: (@Sendable (ClientError) -> Void)? = nil
   ) throws(ClientError) {
     self.onTrouble = onTrouble
     var topics: [String] = []
@@ -112,7 +124,8 @@ public final class Consumer: Sendable {
     var offsets: [ConsumerQueue.Place: Int64] = [:]
     for (topic, partition) in partitions {
       guard let index = topics.firstIndex(of: topic) else { continue }
-      offsets[.init(topic: index, partition: partition)] = Int64(RD_KAFKA_OFFSET_BEGINNING)
+      let start = starts[TopicPartition(topic, PartitionID(partition))]
+      offsets[.init(topic: index, partition: partition)] = start ?? Int64(RD_KAFKA_OFFSET_BEGINNING)
     }
     try queue.assign(offsets, doing: "read partitions")
   }

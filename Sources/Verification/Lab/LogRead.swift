@@ -1,3 +1,4 @@
+import BrokerLogs
 import KafkaClient
 import Sinks
 
@@ -5,6 +6,8 @@ import Sinks
 enum LogRead {
   /// The read fails if no record arrives for this long.
   private static let patienceNanoseconds: Int64 = 30_000_000_000
+  /// Each answer lists all partitions. Frequent questions would pile up at a busy broker, in front of the fetches.
+  private static let settings = [ClientSetting("topic.metadata.refresh.interval.ms", "3000")]
 
   /// Calls `body` with each record until it returns false. Blocks the thread. Throws if the log cannot be read to its
   /// end.
@@ -18,10 +21,16 @@ enum LogRead {
   static func each(
     named partitions: [(topic: String, partition: Int32)], bootstrapServers: String, _ body: (ConsumedRecord) -> Bool
   ) throws(ClientError) {
-    let consumer = try Consumer(bootstrapServers: bootstrapServers, partitions: partitions)
+    let places = partitions.map { TopicPartition($0.topic, PartitionID($0.partition)) }
+    // The consumer finds those that are missing here, when they have a leader again.
+    let starts = try? WorkerThread.wait {
+      try await Admin.connect(to: bootstrapServers).offsets(of: places, at: .earliest)
+    }
+    let consumer = try Consumer(
+      bootstrapServers: bootstrapServers, partitions: partitions, starts: starts ?? [:], settings: settings)
     defer { consumer.close() }
     // A partition that grows reaches its end many times.
-    var open = Set(partitions.map { TopicPartition($0.topic, PartitionID($0.partition)) })
+    var open = Set(places)
     var lastNews = MonotonicClock.nanoseconds
     var lastError: ClientError?
     while !open.isEmpty {
