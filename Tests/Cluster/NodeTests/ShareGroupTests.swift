@@ -140,6 +140,52 @@ import Wire
     #expect(fetch() == [2])
   }
 
+  private func position() throws -> (start: Int64, lag: Int64)? {
+    var group = DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup()
+    group.groupId = "jobs"
+    group.topics = nil
+    var request = DescribeShareGroupOffsetsRequest()
+    request.groups = [group]
+    let response = cluster.ask(try nodes.findCoordinator(cluster, of: "jobs"), request, version: 1)
+    return response?.groups.first?.topics.first?.partitions.first.map { ($0.startOffset, $0.lag) }
+  }
+
+  private func keepPartition(on brokers: [Int32]) throws {
+    var row = AlterPartitionReassignmentsRequest.ReassignablePartition()
+    row.replicas = brokers
+    var topic = AlterPartitionReassignmentsRequest.ReassignableTopic()
+    topic.name = nodes.topic
+    topic.partitions = [row]
+    var request = AlterPartitionReassignmentsRequest()
+    request.topics = [topic]
+    #expect(cluster.ask(0, request, version: 0)?.responses.first?.partitions.first?.errorCode == 0)
+    try nodes.untilDone(cluster, "move the partition") { nodes.partitions(cluster).first?.replicaNodes == brokers }
+  }
+
+  @Test func recordsThatTakeLostOffsetsCountBeforeAWorkerComes() throws {
+    #expect(set("min.insync.replicas", to: "1", ofType: 2, named: nodes.topic) == ErrorCode.none)
+    #expect(set("unclean.leader.election.enable", to: "true", ofType: 2, named: nodes.topic) == ErrorCode.none)
+    try keepPartition(on: [2, 3])
+    try reset(to: 0)
+    try write(1)
+    cluster.hosts[2].kill()
+    try nodes.untilDone(cluster, "shrink the ISR") { nodes.partitions(cluster).first?.isrNodes == [2] }
+    try write(2)
+    #expect(fetch() == [0, 1, 2])
+    #expect(say(.accept, 0...2) == ErrorCode.none)
+
+    cluster.hosts[1].kill()
+    try cluster.start(2)
+    try nodes.untilDone(cluster, "elect the replica with one record") { nodes.leader(cluster) == 2 }
+    try cluster.start(1)
+    try write(3)
+    try nodes.untilDone(cluster, "tell the lag") { try position()?.lag ?? -1 >= 0 }
+    let found = try #require(try position())
+    #expect(found == (start: 1, lag: 3))
+    sessionEpoch = 0
+    #expect(fetch() == [1, 2, 3])
+  }
+
   @Test func aRejectedRecordWaitsUntilItsTopicTakesLetters() throws {
     #expect(set("errors.deadletterqueue.topic.name", to: "letters", ofType: 32, named: "jobs") == .invalidConfig)
     #expect(set("errors.deadletterqueue.topic.name", to: "dlq.jobs", ofType: 32, named: "jobs") == ErrorCode.none)

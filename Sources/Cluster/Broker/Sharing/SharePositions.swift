@@ -8,6 +8,7 @@ import WireQuestions
 /// Finds a share group's starts and lags. The share coordinators know the former, and the partitions' leaders the ends.
 final class SharePositions {
   typealias GroupRow = DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup
+  typealias Found = ([TopicIDPartition: Offset]) -> Void
   private typealias TopicRow = DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseTopic
   private typealias Row = DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition
 
@@ -43,10 +44,30 @@ final class SharePositions {
       unread.start = .zero
       unread.finishedCount = 0
       for id in added.intersection(wanted) { states[id] = unread }
-      offsets(of: states.filter { $0.value.start >= .zero }.keys.sorted(), at: -1) { [states] ends in
-        for place in group.topics.indices { Self.fill(&group.topics[place], states, ends) }
-        done(group)
+      withoutLostRecords(states) { [self] states in
+        offsets(of: states.filter { $0.value.start >= .zero }.keys.sorted(), at: -1) { ends in
+          for place in group.topics.indices { Self.fill(&group.topics[place], states, ends) }
+          done(group)
+        }
       }
+    }
+  }
+
+  /// After an unclean election, new records have offsets that a state calls finished. Its `StateLoader` mends that only
+  /// when a worker comes. Until then the lag, a mirror and the eraser must not pass over those records.
+  private func withoutLostRecords(
+    _ states: [TopicIDPartition: StateAnswer], _ done: @escaping ([TopicIDPartition: StateAnswer]) -> Void
+  ) {
+    let cluster = data.cluster
+    let outdated = states.filter { id, state in
+      // A copy has the epochs of its source.
+      guard let topic = cluster.topic(id.topic), cluster.image.mark(ofTopic: topic.name) == nil else { return false }
+      return state.leaderEpoch >= .zero && state.leaderEpoch < cluster.partition(id)?.leaderEpoch ?? .none
+    }
+    ends(ofEpochs: outdated.mapValues(\.leaderEpoch)) { ends in
+      var states = states
+      for (id, end) in ends { states[id]?.cut(at: end) }
+      done(states)
     }
   }
 
@@ -107,7 +128,35 @@ final class SharePositions {
 
   /// Asks the leaders as ListOffsets does. Partitions whose leader does not answer are missing. The offset is none if
   /// all records are older than `time`.
-  func offsets(of wanted: [TopicIDPartition], at time: Int64, _ done: @escaping ([TopicIDPartition: Offset]) -> Void) {
+  func offsets(of wanted: [TopicIDPartition], at time: Int64, _ done: @escaping Found) {
+    askLeaders(of: wanted, done) { asked in
+      ListOffsetsRequest(asked, at: time)
+    } read: { response in
+      response.topics.flatMap { topic in
+        topic.partitions.filter { $0.errorCode == 0 }.map { (topic.name, $0.partitionIndex, $0.offset) }
+      }
+    }
+  }
+
+  /// Asks the leaders where these epochs end in their logs.
+  private func ends(ofEpochs epochs: [TopicIDPartition: LeaderEpoch], _ done: @escaping Found) {
+    askLeaders(of: epochs.keys.sorted(), done) { [cluster = data.cluster] asked in
+      OffsetForLeaderEpochRequest(asked) { place in
+        let id = TopicIDPartition(cluster.topic(named: place.topic)?.id ?? .zero, place.partition)
+        return (epochs[id] ?? .none).rawValue
+      }
+    } read: { response in
+      response.topics.flatMap { topic in
+        topic.partitions.filter { $0.errorCode == 0 && $0.endOffset >= 0 }
+          .map { (topic.topic, $0.partition, $0.endOffset) }
+      }
+    }
+  }
+
+  private func askLeaders<Request: RequestMessage>(
+    of wanted: [TopicIDPartition], _ done: @escaping Found, request: ([AskedTopic]) -> Request,
+    read: @escaping (Request.Response) -> [(topic: String, partition: Int32, offset: Int64)]
+  ) {
     let cluster = data.cluster
     var found: [TopicIDPartition: Offset] = [:]
     let answers = OrderedAnswers<Void> { _ in done(found) }
@@ -121,16 +170,23 @@ final class SharePositions {
         return (name, partitions.map { (TopicPartition(name, $0.partition), -1) })
       }
       let place = answers.expect()
-      channels.send(ListOffsetsRequest(topics, at: time), to: leader) { response in
-        for topic in response?.topics ?? [] {
-          for row in topic.partitions where row.errorCode == 0 {
-            found[TopicIDPartition(ids[topic.name] ?? .zero, PartitionID(row.partitionIndex))] = Offset(row.offset)
-          }
+      channels.send(request(topics), to: leader) { response in
+        for row in response.map(read) ?? [] {
+          found[TopicIDPartition(ids[row.topic] ?? .zero, PartitionID(row.partition))] = Offset(row.offset)
         }
         answers.take((), place)
       }
     }
     answers.allAsked()
+  }
+}
+
+extension StateAnswer {
+  /// Makes a summary call nothing finished from `end` on.
+  fileprivate mutating func cut(at end: Offset) {
+    guard start >= .zero else { return }
+    start = min(start, end)
+    finishedCount = min(finishedCount, Int32(clamping: end - start))
   }
 }
 
