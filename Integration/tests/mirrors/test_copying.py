@@ -130,6 +130,8 @@ def test_withdrawn_passwords_go_away_and_a_refused_login_is_named(region, tmp_pa
     login = tmp_path / "copier.properties"
     login.write_text(re.sub(r'username="\w+" password="[^"]+"', 'username="copier" password="first"', admin))
     follow(west, east.bootstrap, "--source-config", login)
+    note = "lacks DescribeConfigs on the cluster"
+    until(lambda: note in str(mirror_status(west, "east")["notes"]), 30, "the status says what the login cannot find")
 
     create(west, "rotated", "second")
     create(east, "rotated", "second")

@@ -14,12 +14,20 @@ final class GroupSettingsCopier {
   private let limits: GroupSettingLimits
   /// The names of the settings that each group last got.
   private var copied: [String: Set<String>] = [:]
+  private var isListDenied = false
   private var deniedUntil = Instant.zero
 
   init(_ host: any MirrorHost) {
     self.host = host
     data = host.partitions.data
     limits = GroupSettingLimits(data.cluster.file)
+  }
+
+  /// Says that the source refuses to list the groups with settings.
+  var note: String? {
+    guard isListDenied else { return nil }
+    return "the settings of share groups whose workers have never run are not copied, because the mirror's login lacks "
+      + "DescribeConfigs on the cluster"
   }
 
   func forgetGroups(except kept: Set<String>) { copied = copied.filter { kept.contains($0.key) } }
@@ -41,6 +49,7 @@ final class GroupSettingsCopier {
           round.wait = round.wait ?? "the source has not listed the groups with settings"
           return
         }
+        self.isListDenied = response.errorCode == ErrorCode.clusterAuthorizationFailed.rawValue
         // The source logs each denial.
         if response.errorCode != 0 { self.deniedUntil = self.data.now + .seconds(60) }
         for group in response.configResources.map(\.resourceName).sorted() where isWanted(group) {

@@ -49,7 +49,7 @@ final class OffsetCopier {
   var notes: [String] {
     let left = sentence(
       "these groups have no offsets at the source any more, but still have their copies here", abandoned)
-    return [source.note, last?.note, left].compactMap(\.self) + (last?.notes(with: lastComplete) ?? [])
+    return [source.note, last?.note, left, settings.note].compactMap(\.self) + (last?.notes(with: lastComplete) ?? [])
   }
 
   /// Begins a round. `status` has the local high watermarks, from `began` or later.
