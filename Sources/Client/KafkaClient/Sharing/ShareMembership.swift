@@ -106,11 +106,16 @@ actor ShareMembership {
     request.memberEpoch = epoch
     request.subscribedTopicNames = topics
     let response = try await findCoordinator().send(request, timeout: Self.patience)
+    if response.errorCode == ErrorCode.groupAuthorizationFailed.rawValue { throw lacksRight }
     try BrokerError.check(response.errorCode, response.errorMessage ?? "group \(group)")
     epoch = response.memberEpoch
     interval = .milliseconds(max(50, response.heartbeatIntervalMs))
     guard let rows = response.assignment?.topicPartitions else { return }
     assigned = Set(rows.flatMap { row in row.partitions.map { TopicIDPartition(row.topicId, PartitionID($0)) } })
+  }
+
+  private var lacksRight: BrokerError {
+    .refused(code: .groupAuthorizationFailed, message: "a worker needs Read on the group \(group.debugDescription)")
   }
 
   // MARK: brokers
@@ -136,7 +141,13 @@ actor ShareMembership {
     if let coordinator { return coordinator }
     let broker = try await anyBroker()
     guard broker.version(for: ShareGroupHeartbeatRequest.self) != nil else { throw .unsupported(api: Self.feature) }
-    let found = try await connect(to: Admin(broker).coordinator(of: group, timeout: Self.patience).address)
+    let address: ServerAddress
+    do throws(BrokerError) {
+      address = try await Admin(broker).coordinator(of: group, timeout: Self.patience).address
+    } catch .refused(.groupAuthorizationFailed, _) {
+      throw lacksRight
+    }
+    let found = try await connect(to: address)
     coordinator = found
     return found
   }
