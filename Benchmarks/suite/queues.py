@@ -35,7 +35,7 @@ FEWEST_RECORDS, MOST_RECORDS = 200, 2_000_000
 # A partition keeps all records of the largest run, and not much more.
 RETENTION = [("retention.bytes", f"{64 << 20}"), ("segment.bytes", f"{32 << 20}")]
 # For all rows together, if only the client has a JIT. A cold client makes our brokers look slower, never quicker.
-CLIENT_WARM_UP_SECONDS = 75
+CLIENT_WARM_UP_SECONDS = 360
 JOIN_SECONDS = 120
 
 
