@@ -28,7 +28,8 @@ def refusal(machine, *words):
 
 
 def test_groups_without_offsets_keep_their_records_and_dead_letters_get_no_copies(start_cluster):
-    cluster = start_cluster(brokers=1, platform=True, properties=["share.coordinator.state.topic.num.partitions=1"])
+    properties = ["share.coordinator.state.topic.num.partitions=1", "errors.deadletterqueue.topic.name.prefix=failed."]
+    cluster = start_cluster(brokers=1, platform=True, properties=properties)
     machine = with_a_deleted_post(cluster)
     for protocol in ("classic", "consumer"):
         group = Group(cluster, f"new-{protocol}")
@@ -41,17 +42,17 @@ def test_groups_without_offsets_keep_their_records_and_dead_letters_get_no_copie
     set_start(cluster, "workers", "user-actions", -1)
     assert "--ignore-group workers" in refusal(machine)
     copies = "errors.deadletterqueue.copy.record.enable"
-    configure(cluster, "workers", {copies: "true", "errors.deadletterqueue.topic.name": "dlq.actions"})
+    configure(cluster, "workers", {copies: "true", "errors.deadletterqueue.topic.name": "failed.actions"})
     said = refusal(machine, "--ignore-group", "workers")
-    assert '"workers" copies records of user-actions to the topic dlq.actions' in said
-    cluster.create_topic("dlq.actions", 1, 1, [("errors.deadletterqueue.group.enable", "true")])
+    assert '"workers" copies records of user-actions to the topic failed.actions' in said
+    cluster.create_topic("failed.actions", 1, 1, [("errors.deadletterqueue.group.enable", "true")])
     configure(cluster, "workers", {"share.auto.offset.reset": "earliest"})
     rejecting = ["--share-group", "workers", "-n", 1, "--exec", "exit 65"]
     machine.ok("consume", "user-actions", *rejecting, "-b", machine.brokers)
-    configure(cluster, "workers", {copies: "false", "errors.deadletterqueue.topic.name": "dlq.other"})
+    configure(cluster, "workers", {copies: "false", "errors.deadletterqueue.topic.name": "failed.other"})
     said = refusal(machine, "--ignore-group", "workers")
-    assert "dlq.actions has dead letters with copies of records of user-actions" in said
-    machine.ok("topics", "delete", "dlq.actions", "-b", machine.brokers)
+    assert "failed.actions has dead letters with copies of records of user-actions" in said
+    machine.ok("topics", "delete", "failed.actions", "-b", machine.brokers)
     for partition in range(3):
         set_start(cluster, "workers", "user-actions", 1000, partition)
     machine.ok("erase", "--now", "--timeout", 120, "-b", machine.brokers)

@@ -85,6 +85,19 @@ package struct CatalogQueries {
     return (all.compactMapValues { MirrorMark($0[mark]) }, Set(compacted.keys))
   }
 
+  /// Those of these topics that take dead letters, apart from the ones whose settings the login may not read.
+  package func topicsForDeadLetters(among topics: [String]) throws -> Set<String> {
+    let consent = TopicSettings.takesDeadLetters.name
+    let unreadable = [ErrorCode.topicAuthorizationFailed, .unknownTopicOrPartition].map(\.rawValue)
+    var found: Set<String> = []
+    for names in topics.portions() {
+      var response = try cluster.ask(DescribeConfigsRequest(topics: names, keys: [consent]))
+      response.results.removeAll { unreadable.contains($0.errorCode) }
+      found.formUnion(try Self.settings(in: response).filter { $0.value[consent] == "true" }.keys)
+    }
+    return found
+  }
+
   private static func settings(in response: DescribeConfigsResponse) throws -> [String: [String: String]] {
     var all: [String: [String: String]] = [:]
     for result in response.results {

@@ -39,14 +39,10 @@ struct DeadLetterSearch {
           + "erased words would stay. Set \(copies.name)=false with `streamsocial groups config`. Then delete "
           + "\(target), create it anew, and erase again")
     }
-    // A group may have been deleted, or may have got another topic.
-    let prefix = Setting.deadLetterTopicNamePrefix.standardValue?.text ?? ""
-    return try access.metadata.topics.keys.sorted().filter { name in
-      guard !named.contains(name) else { return true }
-      guard name.hasPrefix(prefix) else { return false }
-      let settings = try QueryError.ifVisible { try access.catalog.settings(of: .topic(name)) }
-      return settings?[TopicSettings.takesDeadLetters.name] == "true"
-    }
+    // A group may have been deleted, or may have got another topic. The brokers may ask for any prefix, or for none.
+    let all = access.metadata.topics.keys.sorted()
+    let consenting = try access.catalog.topicsForDeadLetters(among: all)
+    return all.filter { named.contains($0) || consenting.contains($0) }
   }
 
   /// One of the platform's topics, if a letter in this topic has the key or the value of one of its records.
