@@ -307,7 +307,7 @@ let verification: [Target] = part(
         "ClusterQueries", "ClusterErasure", "Erasure", "Sinks", "Social", "Backup",
         "Primitives", "Machine", "SimulatedMachine", "Wire", "Records", "CommitLog", "Consensus", "Controller",
         "Metadata", "Groups", "Peers", "Checker", "Broker", "Settings", "Security", "Takeover", "Redundancy", "Tiering",
-        "LogStore", "Sharing",
+        "LogStore", "Sharing", "WireQuestions",
       ]),
     library(
       "ConsumerSimulator",

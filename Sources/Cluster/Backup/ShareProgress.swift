@@ -59,6 +59,7 @@ struct ShareProgress {
   }
 
   private func position(after old: Position?, _ state: ShareState, writtenAt: Int64) -> Position {
+    if flaw("a restore keeps what workers finished later") { return Position(trusted: state) }
     guard writtenAt >= moment else { return Position(trusted: state) }
     let bare = ShareState(stateEpoch: state.stateEpoch, start: state.start)
     guard var position = old else { return Position(trusted: bare, isAhead: state.start > .zero) }

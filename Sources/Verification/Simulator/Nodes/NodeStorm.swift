@@ -26,6 +26,7 @@ final class NodeStorm {
   var workloads: [any Workload] = []
   weak var growth: GrowthWorkload?
   weak var bucket: BucketWorkload?
+  weak var queues: QueueWorkload?
   /// The cluster that mirrors this one.
   private(set) var standby: NodeStorm?
   /// The accidents that have struck.

@@ -52,6 +52,7 @@ final class MirrorWorkload: Workload {
     try history.haveIncident()
     if pair.conditions.ending == .planned {
       try history.switchOver(to: pair.west)
+      try storm.queues?.checkSwitch(from: pair.east, to: pair.west, in: pair)
     } else {
       try history.failOver(eastSurvives: pair.conditions.ending == .cutOff)
     }

@@ -93,13 +93,16 @@ final class RestoreTrial {
     }
     for _ in 0..<100 where !isWhole { cluster.world.run(for: .milliseconds(100)) }
     guard isWhole else { return invariants.broken("B5: the restored cluster does not become healthy") }
+    let reader = NodeInvariants()
+    reader.offloaded = { cluster.batchesInBucket(of: $0.id, in: $1).flatMap(\.bytes) }
     for replica in leaders {
       guard let found = findings.partitions.first(where: { $0.name == replica.name }), found.lost.isEmpty else {
         continue
       }
-      check(replica, found, cluster)
+      check(replica, found, reader)
     }
     checkOffsets(cluster, leaders, findings)
+    storm.queues?.check(restored: cluster, findings, reader)
     checkCatalog(of: cluster, at: findings.catalogAt ?? 0)
     if storm.world.deeds.contains(.loseSettings) { try checkRetention(in: cluster) }
   }
@@ -155,10 +158,8 @@ final class RestoreTrial {
     invariants.require(log.logStartOffset == .zero, "B10: retention has deleted restored records of \(Operator.memos)")
   }
 
-  private func check(_ replica: Node.Replica, _ found: RestoreFindings.Partition, _ cluster: NodeCluster) {
+  private func check(_ replica: Node.Replica, _ found: RestoreFindings.Partition, _ reader: NodeInvariants) {
     let name = replica.name
-    let reader = NodeInvariants()
-    reader.offloaded = { cluster.batchesInBucket(of: $0.id, in: $1).flatMap(\.bytes) }
     let restored = batches(of: replica, reader)
     let promised = past.last { $0.at + storm.clockLeadMilliseconds < found.completeAt ?? 0 }?.logs[replica.id]
     if promised != nil { workload.counters.claimsOfRestores += 1 }

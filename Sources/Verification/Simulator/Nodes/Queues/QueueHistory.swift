@@ -30,7 +30,8 @@ final class QueueHistory {
   var counters = QueueCounters()
   private unowned let storm: NodeStorm
   private var delivered: Set<Job> = []
-  private var accepted: Set<Job> = []
+  /// When a worker first accepted each record, by the clients' wall clock.
+  private(set) var accepted: [Job: Int64] = [:]
   /// When each record was first confirmed, and the newest leader epoch that may have confirmed it.
   private var confirmed: [Job: (time: Instant, epoch: LeaderEpoch)] = [:]
   private var invariants: NodeInvariants { storm.invariants }
@@ -66,7 +67,7 @@ final class QueueHistory {
     invariants.require(asked.time <= earlier.time || epoch < earlier.epoch, "Q2: \(says), which was finished")
   }
 
-  func accepts(_ job: Job) { accepted.insert(job) }
+  func accepts(_ job: Job) { accepted[job] = accepted[job] ?? storm.cluster.client.data.wallClock }
 
   func confirmed(_ job: Job, sentAt sent: Moment) {
     counters.confirmations += 1
@@ -94,7 +95,7 @@ final class QueueHistory {
     if let job = delivered.intersection(aborted).min() {
       invariants.broken("Q4: a worker got \(job), which was aborted")
     }
-    guard let job = jobs.subtracting(accepted).subtracting(letters).min() else { return }
+    guard let job = jobs.subtracting(accepted.keys).subtracting(letters).min() else { return }
     invariants.broken("Q3: \(job) was not accepted, and has no dead letter")
   }
 }

@@ -4,6 +4,7 @@ import Primitives
 import Records
 import Sharing
 import Wire
+import WireQuestions
 
 /// A share group with dead letters. It reads the other clients' topics, so it meets retention, compaction and
 /// transactions. `QueueHistory` has the rules for its workers.
@@ -21,9 +22,9 @@ final class QueueWorkload: Workload {
     "share.coordinator.state.topic.num.partitions=2", "share.coordinator.state.topic.prune.interval.ms=400",
   ]
 
-  private unowned let storm: NodeStorm
+  unowned let storm: NodeStorm
   private let region: Region
-  private let history: QueueHistory
+  let history: QueueHistory
   private var workers: [SimulatedWorker] = []
   private var started = 0
   private var wantsWorkers = true
@@ -35,6 +36,7 @@ final class QueueWorkload: Workload {
     self.storm = storm
     region = Region(storm, client: "foreman")
     history = QueueHistory(storm)
+    storm.queues = self
   }
 
   func begin() {
@@ -115,11 +117,7 @@ final class QueueWorkload: Workload {
   }
 
   private func positions() -> [DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponsePartition] {
-    var group = DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup()
-    group.groupId = Self.group
-    group.topics = nil
-    var request = DescribeShareGroupOffsetsRequest()
-    request.groups = [group]
+    let request = DescribeShareGroupOffsetsRequest(allStartsOf: Self.group)
     return askAll(request).flatMap(\.groups).first { $0.errorCode == 0 }?.topics.flatMap(\.partitions) ?? []
   }
 
@@ -193,14 +191,17 @@ final class QueueWorkload: Workload {
         }
       }
     }
-    history.judge(
-      jobs, aborted: aborted, letters: Set(leaders.filter { $0.name.topic == Self.letters }.flatMap(letters)))
+    history.judge(jobs, aborted: aborted, letters: Self.letters(among: leaders, storm.invariants))
   }
 
-  /// The records that the letters in a partition are about.
-  private func letters(in replica: Node.Replica) -> [QueueHistory.Job] {
+  /// The records that the dead letters are about.
+  static func letters(among leaders: [Node.Replica], _ reader: NodeInvariants) -> Set<QueueHistory.Job> {
+    Set(leaders.filter { $0.name.topic == letters }.flatMap { letters(in: $0, reader) })
+  }
+
+  private static func letters(in replica: Node.Replica, _ reader: NodeInvariants) -> [QueueHistory.Job] {
     var jobs: [QueueHistory.Job] = []
-    storm.invariants.read(replica, from: replica.log.logStartOffset, upTo: replica.log.logEndOffset) { _, batch in
+    reader.read(replica, from: replica.log.logStartOffset, upTo: replica.log.logEndOffset) { _, batch in
       guard var records = try? RecordIterator(batch: batch) else { return }
       while let headers = try? records.next()?.headers() {
         let texts = headers.map { String(decoding: $0.value.map(Array.init) ?? [], as: UTF8.self) }
@@ -229,6 +230,10 @@ extension QueueWorkload {
       $0.replace(.deleteRecords, every: 200)
     },
     NodeFlaw("a rewrite ends before its snapshots", noticedBy: ["Q1", "Q2", "Q5"], onlyQueues),
+    NodeFlaw("a restore keeps what workers finished later", noticedBy: ["Q8"]) {
+      onlyQueues(&$0)
+      $0.features.insert(.backup)
+    },
   ]
 
   @Sendable private static func onlyQueues(_ world: inout NodeWorld) {
