@@ -23,7 +23,7 @@ extension QueueWorkload {
       let end = replica.log.logEndOffset
       storm.invariants.require(start <= end, "Q8: the restored group is at \(start) in \(replica.name), beyond \(end)")
       // In this topic, each offset is a job.
-      guard replica.name.topic == "events", !findings.groupsAhead.contains(Self.group) else { continue }
+      guard replica.name.topic == "events", !findings.shareGroupsAhead.contains(Self.group) else { continue }
       let first = min(start, storm.invariants.highestStart(of: replica.id))
       let passed = (first.rawValue..<start.rawValue).map {
         QueueHistory.Job(partition: replica.name, offset: Offset($0))
