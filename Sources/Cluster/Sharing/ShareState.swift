@@ -49,7 +49,7 @@ package struct StoredRange: Equatable, Sendable {
 package struct ShareState: Equatable, Sendable {
   /// Rises with each reset. Writes of an earlier epoch are refused.
   package var stateEpoch: Int32
-  /// The only leader of the partition that may write. None until one has read the state.
+  /// The only leader of the partition that may write. Below zero until one has read the state; see `resetMark`.
   package var leaderEpoch = LeaderEpoch.none
   /// All records below it are finished. None until the first leader has applied `share.auto.offset.reset`.
   package private(set) var start: Offset
@@ -124,4 +124,10 @@ package struct ShareState: Equatable, Sendable {
 
 extension Range<Offset> {
   package var length: Int64 { upperBound - lowerBound }
+}
+
+extension LeaderEpoch {
+  /// What a state has as its leader epoch after a reset in this epoch. The stored records have no other place for it.
+  /// Here and in Apache Kafka, any value below zero means that no leader has read the state.
+  var resetMark: LeaderEpoch { LeaderEpoch(-2 - rawValue) }
 }

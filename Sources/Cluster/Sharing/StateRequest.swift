@@ -45,6 +45,9 @@ package struct StateAnswer: Sendable {
     ranges = state.ranges
   }
 
+  /// The partition's epoch in which the state was last read or reset. It knows nothing of the records of later epochs.
+  package var knownEpoch: LeaderEpoch { leaderEpoch < .none ? leaderEpoch.resetMark : leaderEpoch }
+
   /// Whether the same request may succeed later, perhaps at another broker.
   package var isPassing: Bool {
     switch error {
@@ -62,25 +65,29 @@ extension StateRequest {
     case update(ShareState, changed: [StoredRange])
   }
 
-  /// What the request does to the stored state.
-  func decide(_ stored: ShareState?) -> Decision {
+  /// What the request does to the stored state. `present` is the partition's leader epoch.
+  func decide(_ stored: ShareState?, in present: @autoclosure () -> LeaderEpoch = .none) -> Decision {
     switch action {
     case .summarize: .answer(stored.map(StateAnswer.init) ?? StateAnswer())
     case .delete: stored == nil ? .answer(StateAnswer()) : .replace(nil)
-    case .initialize(let stateEpoch, let start): Self.initialize(stored, stateEpoch, start)
+    case .initialize(let stateEpoch, let start): Self.initialize(stored, stateEpoch, start, in: present())
     case .read(let leaderEpoch): stored.map { Self.read($0, leaderEpoch) } ?? .answer(StateAnswer(StateAnswer.missing))
     case .write(let stateEpoch, let leaderEpoch, let start, let ranges):
       stored.map { Self.write($0, stateEpoch, leaderEpoch, start, ranges) } ?? .answer(StateAnswer(StateAnswer.missing))
     }
   }
 
-  private static func initialize(_ stored: ShareState?, _ stateEpoch: Int32, _ start: Offset) -> Decision {
+  private static func initialize(
+    _ stored: ShareState?, _ stateEpoch: Int32, _ start: Offset, in present: LeaderEpoch
+  ) -> Decision {
     let epoch = stateEpoch < 0 ? (stored?.stateEpoch ?? -1).adding(clamping: 1) : stateEpoch
     if let stored, epoch <= stored.stateEpoch, !flaw("a repeated initialization undoes progress") {
       return .answer(StateAnswer(epoch < stored.stateEpoch ? .fencedStateEpoch : .none))
     }
     var state = ShareState(stateEpoch: epoch, start: start)
     state.snapshotEpoch = stored?.snapshotEpoch ?? -1
+    // An unclean election may take the records below the start, before any leader has read the state.
+    if start > .zero { state.leaderEpoch = present.resetMark }
     return .replace(state)
   }
 

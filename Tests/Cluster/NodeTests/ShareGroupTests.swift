@@ -162,7 +162,7 @@ import Wire
     try nodes.untilDone(cluster, "move the partition") { nodes.partitions(cluster).first?.replicaNodes == brokers }
   }
 
-  @Test func recordsThatTakeLostOffsetsCountBeforeAWorkerComes() throws {
+  @Test(arguments: [false, true]) func recordsThatTakeLostOffsetsAreNewJobs(isReset: Bool) throws {
     #expect(set("min.insync.replicas", to: "1", ofType: 2, named: nodes.topic) == ErrorCode.none)
     #expect(set("unclean.leader.election.enable", to: "true", ofType: 2, named: nodes.topic) == ErrorCode.none)
     try keepPartition(on: [2, 3])
@@ -173,6 +173,7 @@ import Wire
     try write(2)
     #expect(fetch() == [0, 1, 2])
     #expect(say(.accept, 0...2) == ErrorCode.none)
+    if isReset { try reset(to: 2) }
 
     cluster.hosts[1].kill()
     try cluster.start(2)

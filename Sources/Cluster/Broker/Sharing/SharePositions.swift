@@ -62,9 +62,9 @@ final class SharePositions {
     let outdated = states.filter { id, state in
       // A copy has the epochs of its source.
       guard let topic = cluster.topic(id.topic), cluster.image.mark(ofTopic: topic.name) == nil else { return false }
-      return state.leaderEpoch >= .zero && state.leaderEpoch < cluster.partition(id)?.leaderEpoch ?? .none
+      return state.knownEpoch >= .zero && state.knownEpoch < cluster.partition(id)?.leaderEpoch ?? .none
     }
-    ends(ofEpochs: outdated.mapValues(\.leaderEpoch)) { ends in
+    ends(ofEpochs: outdated.mapValues(\.knownEpoch)) { ends in
       var states = states
       for (id, end) in ends { states[id]?.cut(at: end) }
       done(states)

@@ -30,7 +30,9 @@ final class StateHost {
     nonisolated(unsafe) let cluster = data.cluster
     let interval = cluster.file.span(.shareStateTopicPruneIntervalMs)
     coordinator = Coordinator(data, of: "share state") { _ in
-      StateShard(pruneInterval: interval) { cluster.partition($0) != nil }
+      StateShard(
+        pruneInterval: interval, leaderEpoch: { cluster.partition($0)?.leaderEpoch ?? .none },
+        exists: { cluster.partition($0) != nil })
     }
     coordinator.announced = { [weak self] shard, _ in self?.data.atEndOfTurn { self?.rewrite(shard) } }
     partitions.observe(InternalTopics.shareStates, with: coordinator)

@@ -31,7 +31,7 @@ struct StateLoader {
     call(.summarize, done) { summary in
       call(.read(partition.leaderEpoch), done) { state in
         guard state.start >= .zero else { return chooseStart(of: state, done) }
-        let end = endOfKnownRecords(lastLeader: summary.stateEpoch == state.stateEpoch ? summary.leaderEpoch : .none)
+        let end = endOfKnownRecords(lastLeader: summary.stateEpoch == state.stateEpoch ? summary.knownEpoch : .none)
         guard state.ranges.last?.offsets.upperBound ?? state.start > end else { return done(.success(state)) }
         rewind(state, to: min(state.start, end), done)
       }
