@@ -199,6 +199,14 @@ package struct Window: Sendable {
     }
   }
 
+  /// The member has a new connection, which no quota holds back. So its locks last no longer than new ones.
+  package mutating func limitLocks(of holder: Holder, at now: Instant) {
+    let limit = now + rules.lockDuration
+    change(start..<spans.end) { _, span in
+      if span.holder == holder, span.deadline > limit { span.state = .locked(by: holder, until: limit) }
+    }
+  }
+
   /// Ends the locks and rests whose time is up.
   package mutating func expire(at now: Instant) {
     guard nextDeadline <= now else { return }

@@ -103,6 +103,14 @@ func offsets(_ range: Range<Int64>) -> Range<Offset> { Offset(range.lowerBound).
     #expect(say(.accept, 0..<10, by: ann) == .none)
   }
 
+  @Test func aNewConnectionEndsWhatAQuotaHasAddedToALock() {
+    fetch(ann)
+    window.extendLocks(of: ann, from: now, to: now + .seconds(100))
+    window.limitLocks(of: ann, at: now)
+    wait(30)
+    #expect(fetch(bob) == ["0-9 x2"])
+  }
+
   @Test func aMemberThatAlwaysWaitsForItsQuotaCannotKeepARecordForEver() {
     fetch(ann)
     for _ in 0..<40 {

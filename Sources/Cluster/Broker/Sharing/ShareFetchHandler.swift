@@ -139,7 +139,10 @@ final class ShareFetchHandler {
     guard epoch == session.epoch || epoch == Self.closingEpoch else { throw Refusal(.invalidShareSessionEpoch) }
     session.epoch = epoch == .max ? 1 : epoch + 1
     session.operation?.abandon()
-    if session.connection != context.session.number { move(session, to: context.session.number) }
+    if session.connection != context.session.number {
+      move(session, to: context.session.number)
+      session.limitLocks()
+    }
     return session
   }
 

@@ -110,6 +110,14 @@ final class ShareSession {
     }
   }
 
+  /// Takes back what a quota on its last connection has added to its locks.
+  func limitLocks() {
+    for hosted in parts.compactMap(\.window) {
+      hosted.window?.limitLocks(of: holder, at: partitions.data.turnBegan)
+      hosted.schedule()
+    }
+  }
+
   /// Frees the records that it holds.
   func close() {
     for part in parts { part.window?.detach(self) }
