@@ -136,9 +136,13 @@ final class ErasureWorkload: Workload {
 
   /// Waits as `erase --now` does, because a killed eraser counts as alive for a while.
   private func eraseWhenUncontested(on host: SimulatedEraserHost) throws {
+    var mayMeetMove = storm.world.features.contains(.growth)
     while true {
       do {
         return try erase(on: host)
+      } catch ErasureError.stillOnDisk where mayMeetMove {
+        // A replica that was copied after the cut has no segment that ends there. The next erasure makes new cuts.
+        mayMeetMove = false
       } catch ErasureError.contested {
         try host.pause(milliseconds: 1000)
       } catch let copies as CopiesSetAside {

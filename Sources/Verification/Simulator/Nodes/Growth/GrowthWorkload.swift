@@ -1,3 +1,4 @@
+import Broker
 import Metadata
 import Primitives
 import Settings
@@ -195,7 +196,7 @@ final class GrowthWorkload: Workload {
       let replicas = storm.cluster.nodes[last]?.replicas.filter { !InternalTopics.contains($0.name.topic) } ?? []
       if !replicas.isEmpty { copying = copying ?? storm.now }
       let seconds = Double((storm.now - (copying ?? storm.now)).milliseconds) / 1000
-      let bytes = replicas.reduce(0) { $0 + $1.log.sizeInBytes }
+      let bytes = replicas.reduce(0) { $0 + $1.log.sizeInBytes - largestBatch(of: $1) }
       // The clock of a machine may be a tenth fast. Each of the leaders may send a portion and a batch at the same time.
       let allowed = Double(GrowthSimulation.throttle) * (seconds * 1.1 + 0.2) + 4 * 6000
       storm.invariants.require(
@@ -256,6 +257,15 @@ final class GrowthWorkload: Workload {
   }
 
   /// Whether all drains finish, and no replica moves for several of the balancer's intervals.
+  /// A batch is copied whole, whatever the throttle is. This returns zero for the usual sizes, in bytes.
+  private func largestBatch(of replica: Node.Replica) -> Int {
+    var largest = 0
+    replica.log.eachBatch(from: replica.log.localStartOffset, upTo: replica.log.logEndOffset) { _, batch in
+      largest = max(largest, batch.count)
+    }
+    return largest > 6000 ? largest : 0
+  }
+
   private func comesToRest() -> Bool {
     var last = (changes: -1, at: storm.now)
     let rests = storm.run(for: .seconds(90)) {

@@ -92,7 +92,8 @@ final class QueueWorkload: Workload {
     // Transactions may still be committed, and the workers must get them too.
     storm.transactions?.finish()
     var lags: [Int64] = []
-    let deadline = storm.now + .seconds(60)
+    // A worker that has died keeps its locks while a quota holds its connection, for minutes after a large batch.
+    let deadline = storm.now + .seconds(360)
     repeat {
       storm.run(for: .milliseconds(300))
       lags = positions().map(\.lag)
@@ -205,7 +206,7 @@ final class QueueWorkload: Workload {
       guard var records = try? RecordIterator(batch: batch) else { return }
       while let headers = try? records.next()?.headers() {
         let texts = headers.map { String(decoding: $0.value.map(Array.init) ?? [], as: UTF8.self) }
-        guard texts.count == 6, let partition = Int32(texts[1]), let offset = Int64(texts[2]) else { continue }
+        guard texts.count >= 6, let partition = Int32(texts[1]), let offset = Int64(texts[2]) else { continue }
         jobs.append(
           QueueHistory.Job(partition: TopicPartition(texts[0], PartitionID(partition)), offset: Offset(offset)))
       }
