@@ -11,6 +11,7 @@ from support.apache_kafka import started_on_copy
 from support.cluster import Cluster
 from support.kafka_tools import KafkaTools
 from support.messages import ask
+from support.share_starts import set_start
 from support.waiting import until
 from support.workers import Worker, accept, configure_group
 
@@ -159,9 +160,13 @@ def test_apache_kafka_delivers_exactly_what_is_unfinished(
         assert len(worker.work(10, lambda record: finished.get(record.offset(), RELEASE))) == 10
     write(cluster, "jobs", range(10, 12))
     assert position(cluster, "jobs") == (2, 7)
+    set_start(cluster, "reset", "jobs", 10)
     cluster.down()
 
     with started_on_copy(cluster, [1], cluster.bootstrap, kafka_tools.home, tmp_path):
         with Worker(cluster.bootstrap, "jobs", "jobs") as worker:
             assert sorted(worker.work(7, accept)) == [(2, 2), (3, 2), (6, 2), (7, 2), (8, 2), (10, 1), (11, 1)]
         assert position(cluster, "jobs")[1] == 0
+        assert position(cluster, "reset") == (10, 2)
+        with Worker(cluster.bootstrap, "reset", "jobs") as worker:
+            assert sorted(worker.work(2, accept)) == [(10, 1), (11, 1)]
