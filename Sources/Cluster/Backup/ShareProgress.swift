@@ -8,7 +8,7 @@ import Sharing
 ///
 /// - What was finished after the restore's moment comes again, because its results or its dead letters may be lost.
 /// - Nothing counts as finished beyond the end of a restored log, because new records get those offsets.
-/// - The last leader is forgotten, because the restored partitions have epochs of their own.
+/// - The last leader is forgotten. The state counts as reset just before the restored partition's first epoch.
 struct ShareProgress {
   /// What one group has done in one partition.
   private struct Position {
@@ -19,6 +19,7 @@ struct ShareProgress {
   }
 
   private let ends: [TopicIDPartition: Offset]
+  private let image: MetadataImage
   private let moment: Int64
   /// The groups whose topic for dead letters lacks records from before the moment, or may lack some.
   private let groupsWithLostLetters: Set<String>
@@ -32,6 +33,7 @@ struct ShareProgress {
       ends[TopicIDPartition(topic, partition.name.partition)] = partition.offsets.upperBound
     }
     self.ends = ends
+    self.image = image
     moment = findings.groupsReturnTo ?? .max
     let hasMoment = findings.groupsReturnTo != nil
     let doubtful = findings.partitions.filter { !hasMoment || $0.completeAt == nil || !$0.lost.isEmpty }
@@ -103,7 +105,10 @@ struct ShareProgress {
   /// One batch with a snapshot for each state.
   func corrections(now: Int64) -> [[UInt8]] {
     positions.sorted { $0.key < $1.key }.compactMap { key, position in
-      let record = restored(key, position).snapshot(of: key, wallClockMs: now)
+      var state = restored(key, position)
+      let firstEpoch = image.partition(key.partition)?.leaderEpoch ?? .zero
+      state.leaderEpoch = LeaderEpoch(firstEpoch.rawValue - 1).resetMark
+      let record = state.snapshot(of: key, wallClockMs: now)
       var batch = RecordBatchBuilder()
       batch.append(key: record.key, value: record.value, timestamp: now)
       return try? batch.build()

@@ -46,9 +46,6 @@ extension HostedPartition {
     return DamagedLog.end(of: offset, upTo: end, log.damaged)
   }
 
-  /// Whether its log may have leader epochs of another cluster, because it is or was a mirror's copy.
-  package var hasForeignEpochs: Bool { configuration.mirror != nil }
-
   /// KIP-392: a live member of the ISR in the consumer's rack. Nil unless the broker is configured to direct consumers
   /// there.
   private func nearestReplica(_ rack: String) -> BrokerID? {

@@ -129,5 +129,5 @@ extension Range<Offset> {
 extension LeaderEpoch {
   /// What a state has as its leader epoch after a reset in this epoch. The stored records have no other place for it.
   /// Here and in Apache Kafka, any value below zero means that no leader has read the state.
-  var resetMark: LeaderEpoch { LeaderEpoch(-2 - rawValue) }
+  package var resetMark: LeaderEpoch { LeaderEpoch(-2 - rawValue) }
 }

@@ -54,7 +54,15 @@ import Testing
     #expect(try restored("far").start == Offset(6))
     let near = try restored("near")
     #expect(near.ranges == [range(4..<6, .accepted)])
-    #expect(near.stateEpoch == 4 && near.leaderEpoch == LeaderEpoch.none)
+    #expect(near.stateEpoch == 4 && near.leaderEpoch < .zero)
+  }
+
+  /// Otherwise a leader that has lost the restored records could not tell new ones from them.
+  @Test func aStateKnowsNoEpochOfTheNewCluster() throws {
+    try store("mail", start: 4, isLate: false)
+    try old.restore()
+    let first = try #require(try old.restoredImage().partition(old.partition(of: "jobs"))).leaderEpoch
+    #expect(try restored("mail").leaderEpoch.resetMark.rawValue == first.rawValue - 1)
   }
 
   @Test func aLateChoiceOfTheStartAndALateResetBackwardsHold() throws {

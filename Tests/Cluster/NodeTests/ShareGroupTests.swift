@@ -1,5 +1,6 @@
 import Metadata
 import Primitives
+import Settings
 import Sharing
 import Simulator
 import Testing
@@ -162,7 +163,28 @@ import Wire
     try nodes.untilDone(cluster, "move the partition") { nodes.partitions(cluster).first?.replicaNodes == brokers }
   }
 
-  @Test(arguments: [false, true]) func recordsThatTakeLostOffsetsAreNewJobs(isReset: Bool) throws {
+  private func killLeaderWhenItHasReadTheState() throws {
+    try nodes.untilDone(cluster, "grow the ISR") { nodes.partitions(cluster).first?.isrNodes.count == 2 }
+    let epoch = LeaderEpoch(try #require(nodes.partitions(cluster).first).leaderEpoch)
+    let victim = leader
+    let channel = cluster.makeChannel(victim)
+    channel.send(request(epoch: 0, member: "bob"), version: 2, timeout: .seconds(5)) { _ in }
+    cluster.world.run(for: .seconds(5)) {
+      let shards = cluster.nodes.flatMap { $0.map { Array($0.shareStates.values) } ?? [] }
+      return shards.contains { $0.all.values.contains { $0.leaderEpoch == epoch } }
+    }
+    cluster.hosts[victim].kill()
+    channel.close()
+    try cluster.start(victim)
+  }
+
+  enum Past: CaseIterable { case read, reset, promoted, interruptedLoad }
+
+  @Test(arguments: Past.allCases) func recordsThatTakeLostOffsetsAreNewJobs(past: Past) throws {
+    if past == .promoted {
+      let mark = MirrorMark(.promoted, mirror: "east", epoch: MirrorMark.epoch(above: 0))
+      #expect(set(MirrorMark.setting.name, to: "\(mark)", ofType: 2, named: nodes.topic) == ErrorCode.none)
+    }
     #expect(set("min.insync.replicas", to: "1", ofType: 2, named: nodes.topic) == ErrorCode.none)
     #expect(set("unclean.leader.election.enable", to: "true", ofType: 2, named: nodes.topic) == ErrorCode.none)
     try keepPartition(on: [2, 3])
@@ -173,13 +195,14 @@ import Wire
     try write(2)
     #expect(fetch() == [0, 1, 2])
     #expect(say(.accept, 0...2) == ErrorCode.none)
-    if isReset { try reset(to: 2) }
+    if past == .reset { try reset(to: 2) }
 
     cluster.hosts[1].kill()
     try cluster.start(2)
     try nodes.untilDone(cluster, "elect the replica with one record") { nodes.leader(cluster) == 2 }
     try cluster.start(1)
     try write(3)
+    if past == .interruptedLoad { try killLeaderWhenItHasReadTheState() }
     try nodes.untilDone(cluster, "tell the lag") { try position()?.lag ?? -1 >= 0 }
     let found = try #require(try position())
     #expect(found == (start: 1, lag: 3))

@@ -60,9 +60,7 @@ final class SharePositions {
   ) {
     let cluster = data.cluster
     let outdated = states.filter { id, state in
-      // A copy has the epochs of its source.
-      guard let topic = cluster.topic(id.topic), cluster.image.mark(ofTopic: topic.name) == nil else { return false }
-      return state.knownEpoch >= .zero && state.knownEpoch < cluster.partition(id)?.leaderEpoch ?? .none
+      state.knownEpoch >= .zero && state.knownEpoch < cluster.partition(id)?.leaderEpoch ?? .none
     }
     ends(ofEpochs: outdated.mapValues(\.knownEpoch)) { ends in
       var states = states

@@ -27,14 +27,27 @@ struct StateLoader {
   func load(_ done: @escaping Done) {
     let isReady = partition.checkListOffsets(currentEpoch: .none, needsHighWatermark: false) == nil
     guard isReady else { return again(done) }
-    // Only the summary names the last leader, and the read replaces it.
+    // Only the summary names the last leader.
     call(.summarize, done) { summary in
-      call(.read(partition.leaderEpoch), done) { state in
-        guard state.start >= .zero else { return chooseStart(of: state, done) }
-        let end = endOfKnownRecords(lastLeader: summary.stateEpoch == state.stateEpoch ? summary.knownEpoch : .none)
-        guard state.ranges.last?.offsets.upperBound ?? state.start > end else { return done(.success(state)) }
-        rewind(state, to: min(state.start, end), done)
+      guard summary.knownEpoch <= partition.leaderEpoch else { return done(.failure(.fencedLeaderEpoch)) }
+      // A read with an epoch replaces that name. If this leader died after it, no other would know that it must go back.
+      read(in: .none, after: summary, done) { _ in
+        read(in: partition.leaderEpoch, after: summary, done) { state in
+          if state.start >= .zero { done(.success(state)) } else { chooseStart(of: state, done) }
+        }
       }
+    }
+  }
+
+  /// Calls `then` only if the state says nothing about records that the log has lost.
+  private func read(
+    in epoch: LeaderEpoch, after summary: StateAnswer, _ done: @escaping Done, then: @escaping (StateAnswer) -> Void
+  ) {
+    call(.read(epoch), done) { state in
+      guard state.stateEpoch == summary.stateEpoch else { return again(done) }
+      let end = endOfKnownRecords(lastLeader: summary.knownEpoch)
+      guard state.ranges.last?.offsets.upperBound ?? state.start > end else { return then(state) }
+      rewind(state, to: min(state.start, end), done)
     }
   }
 
@@ -48,11 +61,11 @@ struct StateLoader {
     parts.data.retry(after: 4) { if isWanted() { load(done) } else { done(.failure(.notLeaderOrFollower)) } }
   }
 
-  /// The records from this offset on are not the ones that the last leader had, if it had any there.
+  /// The records from this offset on are not the ones that the last leader had, if it had any there. What a mirror
+  /// has copied has lower epochs than any leader here.
   private func endOfKnownRecords(lastLeader: LeaderEpoch) -> Offset {
     let log = partition.log
-    // A copy has the epochs of its source.
-    guard lastLeader >= .zero, !partition.hasForeignEpochs else { return log.logEndOffset }
+    guard lastLeader >= .zero else { return log.logEndOffset }
     return log.epochs.entries.first { $0.epoch > lastLeader }?.startOffset ?? log.logEndOffset
   }
 
