@@ -1,6 +1,7 @@
 """Old records in a real store: clients notice nothing, deletions reach it, its failures lose nothing, and a cluster
 comes back from it."""
 
+import concurrent.futures
 import json
 import re
 import shlex
@@ -221,20 +222,29 @@ def test_a_changed_object_stops_readers_until_it_is_back(cluster, bucket):
     settings = {"group.id": "unused", "auto.offset.reset": "latest", "fetch.error.backoff.ms": 50, "log_level": 0}
     consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap, **settings})
     consumer.assign([confluent_kafka.TopicPartition("precious", 0, 0)])
+    set_start(cluster, "patient", "precious", 0)
+    workers = concurrent.futures.ThreadPoolExecutor(1)
+    jobs = workers.submit(accept, cluster, "patient", "precious", 6)
     got = []
 
     def poll():
         got.extend(message.value() for message in consumer.consume(10, 0.1) if not message.error())
         return got
 
+    def is_reported():
+        status = cluster.status()
+        waiting = [group["id"] for group in status["share_groups"] if group["waits_for_bucket"]]
+        return "precious-0" in problems(status) and waiting == ["patient"]
+
     try:
-        until(lambda: poll() or "precious-0" in problems(cluster.status()), 60, "status reports it")
-        assert got == []
+        until(lambda: poll() or is_reported(), 60, "status reports it")
+        assert got == [] and not jobs.done()
         bucket.ask("PUT", f"/{key}", sound)
         until(lambda: len(poll()) == 6, 60, "the reader goes on")
     finally:
         consumer.close()
-    assert got == [*values, b"newer"]
+        workers.shutdown()
+    assert got == jobs.result() == [*values, b"newer"]
     cli(cluster, "topics", "delete", "precious")
     cluster.wait_until_healthy()
 

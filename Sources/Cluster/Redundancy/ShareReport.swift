@@ -35,6 +35,7 @@ package struct ShareReport: WireStruct {
   package var waitingLetters: Int64 = 0
   /// Why dead letters cannot be written.
   package var letterTrouble: String?
+  package var waitsForBucket = false
   /// At most ``mostFullWindows``.
   package var fullWindows: [FullWindow] = []
   private var laterFields = UnknownTags()
@@ -55,6 +56,7 @@ package struct ShareReport: WireStruct {
     try c.int64(&recentlyLost)
     try c.int64(&waitingLetters)
     try c.nullableString(&letterTrouble)
+    try c.bool(&waitsForBucket)
     try c.structures(&fullWindows)
     try c.tags(&laterFields)
   }

@@ -1,3 +1,4 @@
+import Partitions
 import Primitives
 import Sharing
 
@@ -11,6 +12,8 @@ struct ShareFigures: Sendable {
   private(set) var waitingLetters: Int64 = 0
   /// Why dead letters cannot be written.
   private(set) var letterTrouble: String?
+  /// Whether it needs records that cannot be downloaded.
+  private(set) var waitsForBucket = false
 
   init(_ hosted: HostedShareGroup) {
     group = hosted.id
@@ -20,6 +23,7 @@ struct ShareFigures: Sendable {
       if window.isFull { fullWindows.append((one.partition.name, one.sessionAtStart?.memberID)) }
       waitingLetters += window.abandoned.reduce(0) { $0 + $1.offsets.length }
       letterTrouble = letterTrouble ?? one.letters?.trouble
+      if let next = one.wanted(1), one.partition.bucketWithholds(next.offsets.lowerBound) { waitsForBucket = true }
     }
   }
 }

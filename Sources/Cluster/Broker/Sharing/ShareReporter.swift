@@ -39,6 +39,7 @@ final class ShareReporter {
     report.letterTrouble = figures.letterTrouble.map {
       group.rules.deadLetterTopic.map(sees) == false ? "the reason concerns a topic that you may not describe" : $0
     }
+    report.waitsForBucket = figures.waitsForBucket
     let visible = figures.fullWindows.filter { sees($0.partition.topic) }
     report.fullWindows = visible.prefix(ShareReport.mostFullWindows).map { partition, member in
       var window = ShareReport.FullWindow()

@@ -210,6 +210,11 @@ extension HostedPartition {
       ?? .error(.kafkaStorageError)
   }
 
+  /// Whether this offset is only in the bucket, and downloads have been failing for a while.
+  package func bucketWithholds(_ offset: Offset) -> Bool {
+    offset < log.localStartOffset && data.tiers?[self].reader.setback(at: data.now) != nil
+  }
+
   /// Nil if the slice is a part of a segment.
   func block(of slice: LogSlice) -> Block? { data.tiers == nil ? nil : slice.file as? Block }
 

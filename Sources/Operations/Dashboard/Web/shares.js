@@ -17,6 +17,7 @@ import { count, cut, unknown } from "./format.js";
  * @property {number} lost
  * @property {FullWindow[]} fullWindows
  * @property {string} [letterTrouble]
+ * @property {boolean} waitsForBucket
  *
  * @typedef {object} Group
  * @property {string} name
@@ -67,8 +68,9 @@ function showRow({ named }, { name, members, lag, share }) {
  * @param {Figures} share
  * @returns {string}
  */
-function obstacle({ letterTrouble, fullWindows }) {
+function obstacle({ letterTrouble, waitsForBucket, fullWindows }) {
   if (letterTrouble !== undefined) return `dead letters: ${letterTrouble}`;
+  if (waitsForBucket) return "the bucket";
   const each = fullWindows.map(({ topic, partition, member, client }) => {
     const holder = client === undefined ? member : `${client} (${member})`;
     return `${topic}-${partition}${holder === undefined ? "" : ` held by ${holder}`}`;

@@ -17,9 +17,12 @@ extension AlertRule {
       let waiting = context.model.transactions?.isEmpty == false ? "it may wait behind an open transaction, or " : ""
       if group.isShareGroup {
         let window = group.share?.fullWindows.first.map { "; full window: \($0.text)" } ?? ""
+        let advice =
+          group.share?.waitsForBucket == true
+          ? "its next records cannot be downloaded from the bucket: " + context.command("status")
+          : waiting + "a worker may hang, or renew its lock on a record again and again: " + describe(group, context)
         return .bad(
-          nil, "\(title(group)) has members and finishes nothing in a partition\(behind(group))\(window)",
-          waiting + "a worker may hang, or renew its lock on a record again and again: " + describe(group, context))
+          nil, "\(title(group)) has members and finishes nothing in a partition\(behind(group))\(window)", advice)
       }
       return .bad(
         nil, "\(title(group)) has members and commits nothing new\(behind(group))",

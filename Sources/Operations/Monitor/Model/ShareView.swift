@@ -28,6 +28,8 @@ public struct ShareView: Codable, Sendable, Equatable {
   public var waitingLetters: Int64 = 0
   /// Why dead letters cannot be written. Absent if they can.
   public var letterTrouble: String?
+  /// Whether it needs records that cannot be downloaded from the bucket.
+  public var waitsForBucket = false
   /// At most ten of each broker.
   public var fullWindows: [FullWindow] = []
 
@@ -42,6 +44,7 @@ public struct ShareView: Codable, Sendable, Equatable {
     recentlyLost = recentlyLost.adding(clamping: report.recentlyLost)
     waitingLetters = waitingLetters.adding(clamping: report.waitingLetters)
     letterTrouble = letterTrouble ?? report.letterTrouble
+    waitsForBucket = waitsForBucket || report.waitsForBucket
     fullWindows += report.fullWindows.map { window in
       FullWindow(
         topic: window.topic, partition: window.partition, member: window.member,

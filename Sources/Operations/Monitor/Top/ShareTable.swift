@@ -34,6 +34,7 @@ extension GrowthTable {
   private static func obstacle(_ share: ShareView?) -> String {
     guard let share else { return "?" }
     if let reason = share.letterTrouble { return "dead letters: \(reason)" }
+    if share.waitsForBucket { return "the bucket" }
     return share.fullWindows.isEmpty ? "-" : "full window: " + Phrase.list(share.fullWindows.map(\.text), most: 1)
   }
 }
@@ -42,7 +43,7 @@ extension GroupView {
   fileprivate var hasTrouble: Bool {
     if let overtaken, overtaken > 0 { return true }
     guard let share else { return false }
-    return share.recentlyDropped > 0 || share.recentlyLost > 0 || share.letterTrouble != nil
+    return share.recentlyDropped > 0 || share.recentlyLost > 0 || share.letterTrouble != nil || share.waitsForBucket
   }
 }
 
@@ -62,7 +63,7 @@ extension StatusReport {
         "redeliveries": (share?.redeliveries).json, "rejected": (share?.rejected).json,
         "given_up": (share?.givenUp).json, "lost": (share?.lost).json, "dead_letters": (share?.deadLetters).json,
         "waiting_dead_letters": (share?.waitingLetters).json, "dead_letter_trouble": (share?.letterTrouble).json,
-        "full_windows": windows?.json ?? .null,
+        "waits_for_bucket": (share?.waitsForBucket).json, "full_windows": windows?.json ?? .null,
       ]
     }.json
   }
