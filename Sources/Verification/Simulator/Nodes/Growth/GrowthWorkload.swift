@@ -59,12 +59,21 @@ final class GrowthWorkload: Workload {
 
   // MARK: orders
 
+  private func likeliestTarget(of order: Int) -> Int? {
+    switch order {
+    case 4: return storm.present.first { image.standings[id($0)] == .draining && $0 != lost }
+    case 5:
+      // A loss is hardest while replicas move to that machine.
+      let targets = image.reassigning.sorted().flatMap { image.partition($0)?.addingReplicas ?? [] }
+      return storm.present.first { targets.contains(id($0)) }
+    default: return nil
+    }
+  }
+
   func disturb() {
     lookAfterLostMachine()
     let order = Int.random(in: 0..<12, using: &storm.chance)
-    // A loss is hardest while replicas move to that machine.
-    let targets = image.reassigning.sorted().flatMap { image.partition($0)?.addingReplicas ?? [] }
-    let index = (order == 5 ? storm.present.first { targets.contains(id($0)) } : nil) ?? storm.anyPresent()
+    let index = likeliestTarget(of: order) ?? storm.anyPresent()
     // A quorum of three or more survives the faults.
     let maySpareVote = !voters.contains(id(index)) || voters.count { !image.isRetiring($0) } > 3
     switch order {
