@@ -18,8 +18,7 @@ extension PartitionLog {
       if areEpochsDirty || areEpochsUnwritten || isFlushing { try writeEpochs(durable: true) }
       if isDirectoryDirty || isFlushing {
         let path = directory
-        // Otherwise only a background flush syncs the topic's id.
-        if usesJournal { try syncTopicID() }
+        try syncTopicID()
         try io { () throws(FileError) in try fileSystem.syncDirectory(path) }
         isDirectoryDirty = false
       }

@@ -120,6 +120,23 @@ import Testing
     #expect(throws: LogError.self) { try directory.properties() }
   }
 
+  /// No later flush would sync it, even if the topic asks for syncs by then.
+  @Test(arguments: 1...10 as ClosedRange<UInt64>) func aCleanCloseMakesTheTopicsIDDurable(seed: UInt64) throws {
+    let disk = MemoryFileSystem()
+    let directory = LogDirectory(path: "/data", fileSystem: disk)
+    _ = try directory.open(clusterID: "one", nodeID: BrokerID(1), newDirectoryID: id)
+    let partition = TopicPartition("events", PartitionID(0))
+    let topic = TopicID(high: 77, low: 78)
+    try directory.createFolder(of: partition, topicID: topic, durable: false)
+    let log = try openLog(disk, at: directory.folder(of: partition))
+    try log.add(try makeBatch(3))
+    try log.close(clean: true)
+    try disk.syncDirectory(directory.path)
+    var random = RandomSource(seed: seed)
+    disk.crash(using: &random)
+    #expect(try directory.owner(of: partition) == topic)
+  }
+
   /// Goal: if a folder, pipe or broken link has the name of a file, only this file counts as missing. Method: there are
   /// such things in the places of many files. A folder that is not ours stays as it is.
   @Test func foldersAndPipesInThePlaceOfFilesDoNotStopAStart() throws {
