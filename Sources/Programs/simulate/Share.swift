@@ -98,6 +98,7 @@ struct Share {
     _ tasks: [[String]], jobs: Int, judge: ([String: Int]) -> String?, onNewSeed: (String) throws -> Void
   ) rethrows -> ExitCode {
     let began = time(nil)
+    var progress = Progress(since: began)
     var waiting = tasks[...]
     var workers: [Worker] = []
     var total: [String: Int] = [:]
@@ -115,7 +116,9 @@ struct Share {
       let words = line.split(separator: " ", maxSplits: 1).map(String.init)
       guard let kind = words.first, let text = words.dropFirst().first else { continue }
       switch kind {
-      case "seed": worker.seed = text
+      case "seed":
+        worker.seed = text
+        progress.countHistory()
       case "count": add(text, to: &total)
       case "new": try onNewSeed(text)
       case "found", "stale": Terminal.print(text)
@@ -128,6 +131,21 @@ struct Share {
     Terminal.print("\(failures.isEmpty ? "passed" : "FAILED") in \(time(nil) - began) s")
     for failure in failures { Terminal.print("  \(failure)") }
     return failures.isEmpty ? .success : .invariantViolated
+  }
+
+  /// Prints a line each minute.
+  private struct Progress {
+    let since: time_t
+    var histories = 0
+    var minutes = 0
+
+    mutating func countHistory() {
+      histories += 1
+      let passed = (time(nil) - since) / 60
+      guard passed > minutes else { return }
+      minutes = passed
+      Terminal.printError("\(histories) histories begun in \(minutes) min")
+    }
   }
 
   private static func add(_ text: String, to total: inout [String: Int]) {

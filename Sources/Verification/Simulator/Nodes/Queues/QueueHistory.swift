@@ -110,6 +110,8 @@ package struct QueueCounters: SimulationCounters {
   package var deadLetters = 0
   package var prunings = 0
   package var resets = 0
+  package var restores = 0
+  package var switches = 0
 
   package init() {}
 }

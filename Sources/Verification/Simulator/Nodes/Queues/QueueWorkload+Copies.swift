@@ -15,6 +15,7 @@ extension QueueWorkload {
     let leaders = cluster.nodes.flatMap { $0?.replicas ?? [] }.filter(\.isLeader)
     let brokers = findings.nodes.brokers.map { Int($0.rawValue) - 1 }
     let starts = Self.starts { request in brokers.compactMap { cluster.ask($0, request, version: 1) } } ?? [:]
+    if !starts.isEmpty { history.counters.restores += 1 }
     let letters = Self.letters(among: leaders, reader)
     // A state has the time of its coordinator's clock.
     let moment = storm.world.deeds.contains(.setClockWrong) ? .max : findings.completeAt ?? .max
@@ -50,6 +51,7 @@ extension QueueWorkload {
     let ours = try starts(in: target)
     try pair.require(!theirs.isEmpty && ours == theirs, "Q9: the group starts at \(ours), but was at \(theirs)")
     try pair.require(settings(in: target) == settings(in: source), "Q9: the group has \(settings(in: target))")
+    history.counters.switches += 1
   }
 
   /// Nil if no coordinator answers.
