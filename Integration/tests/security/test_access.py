@@ -12,9 +12,10 @@ import confluent_kafka
 import pytest
 
 from support import access_matrix as matrix
+from support.commands import run
 from support.frames import INVALID_REQUEST, Closed, Connection
 from support.messages import ask
-from support.paths import ROOT
+from support.paths import PROGRAM, ROOT
 from support.transactions import ManualProducer
 from support.waiting import until
 
@@ -142,6 +143,21 @@ def test_only_who_may_configure_the_cluster_directs_dead_letters(guarded, prepar
     assert codes("errors.deadletterqueue.copy.record.enable", "true") == {CLUSTER_AUTHORIZATION_FAILED}
     grant(matrix.readers(matrix.ALTER_CONFIGS), matrix.cluster(matrix.ALTER_CONFIGS))
     assert codes("errors.deadletterqueue.topic.name", "dlq.mine") == {0}
+
+
+@pytest.mark.embedded_only
+@pytest.mark.parametrize("operation", [matrix.READ, matrix.ALL])
+def test_a_worker_is_told_which_right_it_lacks(guarded, prepared, operation):
+    denial = matrix.entry(matrix.GROUP, "mailers", operation, matrix.OPERATOR) | {"permission_type": 2}
+    with guarded.connect(1) as connection:
+        assert ask(connection, "CreateAcls", 3, {"creations": [denial]})["results"][0]["error_code"] == 0
+    wanted = {"resource_type_filter": 1, "resource_name_filter": "mailers", "pattern_type_filter": 1,
+              "principal_filter": None, "host_filter": None, "operation": 1, "permission_type": 2}
+    for broker in guarded.founders:
+        with guarded.connect(broker) as connection:
+            until(lambda: ask(connection, "DescribeAcls", 3, wanted)["resources"], 30, "the denial has arrived")
+    ended = run(PROGRAM, "consume", matrix.SEEN, "--share-group", "mailers", "-b", guarded.bootstrap, limit=120)
+    assert ended.code != 0 and 'a worker needs Read on the group "mailers"' in ended.error
 
 
 def test_a_page_of_topics_names_no_hidden_one(guarded, prepared):

@@ -60,7 +60,7 @@ actor ShareMembership {
         coordinator = nil
         // A topic that was just created may be unknown to some brokers.
         let isEarly = if case .refused(.unknownTopicOrPartition, _) = error { true } else { false }
-        guard error.maySoonPass || isEarly, .now < deadline else { throw error }
+        guard error.maySoonPass || isEarly, .now < deadline else { throw explained(error) }
         try? await Task.sleep(for: Self.pause)
       }
     }
@@ -77,7 +77,7 @@ actor ShareMembership {
         where epoch > 0 && [.unknownMemberId, .fencedMemberEpoch, .groupIdNotFound].contains(code):
           epoch = 0
         case _ where error.endsWork, .refused(.groupIdNotFound, _):
-          failure = error
+          failure = explained(error)
           return
         default:
           coordinator = nil
@@ -106,7 +106,6 @@ actor ShareMembership {
     request.memberEpoch = epoch
     request.subscribedTopicNames = topics
     let response = try await findCoordinator().send(request, timeout: Self.patience)
-    if response.errorCode == ErrorCode.groupAuthorizationFailed.rawValue { throw lacksRight }
     try BrokerError.check(response.errorCode, response.errorMessage ?? "group \(group)")
     epoch = response.memberEpoch
     interval = .milliseconds(max(50, response.heartbeatIntervalMs))
@@ -114,8 +113,11 @@ actor ShareMembership {
     assigned = Set(rows.flatMap { row in row.partitions.map { TopicIDPartition(row.topicId, PartitionID($0)) } })
   }
 
-  private var lacksRight: BrokerError {
-    .refused(code: .groupAuthorizationFailed, message: "a worker needs Read on the group \(group.debugDescription)")
+  /// Read on the group allows all that a worker asks of it.
+  private func explained(_ error: BrokerError) -> BrokerError {
+    guard case .refused(.groupAuthorizationFailed, _) = error else { return error }
+    return .refused(
+      code: .groupAuthorizationFailed, message: "a worker needs Read on the group \(group.debugDescription)")
   }
 
   // MARK: brokers
@@ -141,13 +143,7 @@ actor ShareMembership {
     if let coordinator { return coordinator }
     let broker = try await anyBroker()
     guard broker.version(for: ShareGroupHeartbeatRequest.self) != nil else { throw .unsupported(api: Self.feature) }
-    let address: ServerAddress
-    do throws(BrokerError) {
-      address = try await Admin(broker).coordinator(of: group, timeout: Self.patience).address
-    } catch .refused(.groupAuthorizationFailed, _) {
-      throw lacksRight
-    }
-    let found = try await connect(to: address)
+    let found = try await connect(to: Admin(broker).coordinator(of: group, timeout: Self.patience).address)
     coordinator = found
     return found
   }
