@@ -73,6 +73,12 @@ extension PartitionReplica {
     guard let broker = metadata?.broker(id), id != localID, brokerEpoch == .none || brokerEpoch >= broker.brokerEpoch
     else { return .error(.notLeaderOrFollower) }
     let end = log.logEndOffset
+    if isMirror, brokerEpoch == broker.brokerEpoch,
+      let cut = unconfirmedTruncation(of: id, at: lastFetchedEpoch == .none ? .none : fetchOffset, leaderEnd: end)
+    {
+      return .diverging(
+        epoch: lastFetchedEpoch, endOffset: cut, highWatermark: highWatermark, logStartOffset: log.logStartOffset)
+    }
     if isMirror, lastFetchedEpoch > log.latestEpoch ?? .none {
       // A mirror's leader has no epoch of its own, so a follower may know a newer one.
       if let latest = log.latestEpoch {

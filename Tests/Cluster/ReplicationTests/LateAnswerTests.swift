@@ -17,6 +17,33 @@ import Testing
     mutating func advanceLogStart(to offset: Offset) { logStartOffset = offset }
   }
 
+  @Test func aMirrorsLeaderCountsNoFetchFromBeforeATruncation() {
+    let brokers = [BrokerID(1), BrokerID(2)]
+    var log = Ends(logEndOffset: Offset(46))
+    var effects: [ReplicationEffect] = []
+    var leader = PartitionReplica(
+      partition: TopicIDPartition(.metadataTopic, PartitionID(0)), localID: BrokerID(1), brokerEpoch: BrokerEpoch(1),
+      configuration: .init(replicaLagTimeMax: .seconds(30), minInSyncReplicas: 1))
+    leader.isMirror = true
+    let metadata = PartitionMetadata(
+      replicas: brokers.map { ReplicaBroker(id: $0, brokerEpoch: BrokerEpoch(1), isEligible: true) }, isr: brokers,
+      leader: BrokerID(1), leaderEpoch: LeaderEpoch(100_000), partitionEpoch: PartitionEpoch(1))
+    leader.apply(metadata, at: .zero, log: &log, into: &effects)
+    func truncation(afterFetchAt offset: Int64) -> Offset? {
+      let decision = leader.followerFetch(
+        from: BrokerID(2), brokerEpoch: BrokerEpoch(1), currentLeaderEpoch: .none, fetchOffset: Offset(offset),
+        lastFetchedEpoch: LeaderEpoch(1), logStartOffset: .zero, at: .zero, log: log, into: &effects)
+      return if case .diverging(_, let end, _, _) = decision { end } else { nil }
+    }
+    #expect(truncation(afterFetchAt: 50) == Offset(46))
+    log.logEndOffset = Offset(50)
+    #expect(truncation(afterFetchAt: 50) == Offset(46))
+    #expect(leader.highWatermark < Offset(50))
+    #expect(truncation(afterFetchAt: 46) == nil)
+    #expect(truncation(afterFetchAt: 50) == nil)
+    #expect(leader.highWatermark == Offset(50))
+  }
+
   private func follower(_ log: inout Ends) -> PartitionReplica {
     let brokers = [BrokerID(1), BrokerID(2)]
     var replica = PartitionReplica(
