@@ -365,6 +365,9 @@ extension NodeStorm {
     guard let (topic, number) = partitions.randomElement(using: &chance) else { return }
     let isCancelled = chance.chance(0.2)
     let all = (1...Int32(NodeCluster.nodeCount)).shuffled(using: &chance)
+    if isCancelled, let moving = invariants.image.reassigning.min(), let name = invariants.image.topic(moving.topic)?.name {
+      return send(reassignmentOf: name, Int(moving.partition.rawValue), to: nil)
+    }
     send(reassignmentOf: topic, number, to: isCancelled ? nil : Array(all.prefix(chance.chance(0.5) ? 2 : 3)))
   }
 
