@@ -107,7 +107,7 @@ struct ShareProgress {
     positions.sorted { $0.key < $1.key }.compactMap { key, position in
       var state = restored(key, position)
       let firstEpoch = image.partition(key.partition)?.leaderEpoch ?? .zero
-      state.leaderEpoch = LeaderEpoch(firstEpoch.rawValue - 1).resetMark
+      state.leaderEpoch = LeaderEpoch(firstEpoch.rawValue.adding(clamping: -1)).resetMark
       let record = state.snapshot(of: key, wallClockMs: now)
       var batch = RecordBatchBuilder()
       batch.append(key: record.key, value: record.value, timestamp: now)

@@ -1,6 +1,5 @@
 import Metadata
 import Primitives
-import Settings
 import Sharing
 import Simulator
 import Testing
@@ -182,8 +181,9 @@ import Wire
 
   @Test(arguments: Past.allCases) func recordsThatTakeLostOffsetsAreNewJobs(past: Past) throws {
     if past == .promoted {
-      let mark = MirrorMark(.promoted, mirror: "east", epoch: MirrorMark.epoch(above: 0))
-      #expect(set(MirrorMark.setting.name, to: "\(mark)", ofType: 2, named: nodes.topic) == ErrorCode.none)
+      #expect(
+        set("streamsocial.mirror", to: "promoted east \(topicID) 100000", ofType: 2, named: nodes.topic)
+          == ErrorCode.none)
     }
     #expect(set("min.insync.replicas", to: "1", ofType: 2, named: nodes.topic) == ErrorCode.none)
     #expect(set("unclean.leader.election.enable", to: "true", ofType: 2, named: nodes.topic) == ErrorCode.none)
