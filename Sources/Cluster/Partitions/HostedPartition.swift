@@ -252,10 +252,11 @@ package final class HostedPartition {
 
   /// What a follower may read. Its Fetch acknowledges the records before its offset.
   package func followerFetch(
-    _ wanted: FetchRequest.FetchPartition, from id: BrokerID, brokerEpoch: BrokerEpoch, at now: Instant
+    _ wanted: FetchRequest.FetchPartition, from id: BrokerID, on connection: Int, brokerEpoch: BrokerEpoch,
+    at now: Instant
   ) -> FetchDecision {
     let decision = replica.followerFetch(
-      from: id, brokerEpoch: brokerEpoch, currentLeaderEpoch: LeaderEpoch(wanted.currentLeaderEpoch),
+      from: id, on: connection, brokerEpoch: brokerEpoch, currentLeaderEpoch: LeaderEpoch(wanted.currentLeaderEpoch),
       fetchOffset: Offset(wanted.fetchOffset), lastFetchedEpoch: LeaderEpoch(wanted.lastFetchedEpoch),
       logStartOffset: Offset(wanted.logStartOffset), at: now, log: ReplicaLogAdapter(log), into: &effects)
     performEffects()

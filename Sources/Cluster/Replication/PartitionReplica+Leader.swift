@@ -63,8 +63,8 @@ extension PartitionReplica {
   /// to send. `lastFetchedEpoch` is −1 for an empty log. Where there is authentication, the sender must have been
   /// authenticated as a broker (CVE-2018-1288).
   public mutating func followerFetch(
-    from id: BrokerID, brokerEpoch: BrokerEpoch, currentLeaderEpoch: LeaderEpoch, fetchOffset: Offset,
-    lastFetchedEpoch: LeaderEpoch, logStartOffset: Offset, at now: Instant, log: some ReplicaLog,
+    from id: BrokerID, on connection: Int = 0, brokerEpoch: BrokerEpoch, currentLeaderEpoch: LeaderEpoch,
+    fetchOffset: Offset, lastFetchedEpoch: LeaderEpoch, logStartOffset: Offset, at now: Instant, log: some ReplicaLog,
     into effects: inout [ReplicationEffect]
   ) -> FollowerFetchDecision {
     guard isLeader else { return .error(failure == nil ? .notLeaderOrFollower : .kafkaStorageError) }
@@ -74,7 +74,8 @@ extension PartitionReplica {
     else { return .error(.notLeaderOrFollower) }
     let end = log.logEndOffset
     if isMirror, brokerEpoch == broker.brokerEpoch,
-      let cut = unconfirmedTruncation(of: id, at: lastFetchedEpoch == .none ? .none : fetchOffset, leaderEnd: end)
+      let cut = unconfirmedTruncation(
+        of: id, at: lastFetchedEpoch == .none ? .none : fetchOffset, on: connection, leaderEnd: end)
     {
       return .diverging(
         epoch: lastFetchedEpoch, endOffset: cut, highWatermark: highWatermark, logStartOffset: log.logStartOffset)

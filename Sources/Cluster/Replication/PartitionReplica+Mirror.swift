@@ -1,20 +1,45 @@
 import Primitives
 
-extension PartitionReplica {
-  /// A follower that is ahead of a new leader truncates, and the leader then copies the same records again. So a second
-  /// Fetch from before the truncation would fit the log, and acknowledge records that the follower no longer has.
-  ///
+/// A follower that is ahead of a mirror's new leader truncates, and the leader then copies the same records again. So a
+/// late Fetch from before the truncation would fit the log, and acknowledge records that the follower no longer has.
+/// Until the follower has them again, only the connection on which it has obeyed can say that it has more.
+struct OrderedTruncation: Sendable {
+  /// No record from here on was counted.
+  let end: Offset
+  /// No late Fetch has a higher offset.
+  let formerEnd: Offset
+  var obeyedOn: Int?
+}
+
+extension FollowerProgress {
   /// - Parameter offset: that of the Fetch. None for an empty log.
-  /// - Returns: where the follower was told to end, unless it has obeyed.
-  mutating func unconfirmedTruncation(of id: BrokerID, at offset: Offset, leaderEnd: Offset) -> Offset? {
-    let due = withLeader { leader -> Offset in
-      guard let index = leader.followers.firstIndex(where: { $0.id == id }) else { return .none }
-      let ordered = leader.followers[index].truncatesTo
-      if ordered != .none, offset > ordered { return ordered }
-      leader.followers[index].truncatesTo = offset > leaderEnd ? leaderEnd : .none
-      return .none
+  /// - Returns: where the follower must end, if this Fetch may be from before a truncation.
+  fileprivate mutating func doubtFetch(at offset: Offset, on connection: Int, leaderEnd: Offset) -> Offset? {
+    let formerEnd = max(offset, truncation?.formerEnd ?? .none)
+    if let ordered = truncation, offset > ordered.end, connection != ordered.obeyedOn {
+      truncation = OrderedTruncation(end: ordered.end, formerEnd: formerEnd)
+      return ordered.end
     }
-    return due == Offset.none ? nil : due
+    if offset > leaderEnd {
+      truncation = OrderedTruncation(end: leaderEnd, formerEnd: formerEnd)
+    } else if let ordered = truncation, offset < formerEnd {
+      truncation = OrderedTruncation(end: max(offset, ordered.end), formerEnd: formerEnd, obeyedOn: connection)
+    } else {
+      truncation = nil
+    }
+    return nil
+  }
+}
+
+extension PartitionReplica {
+  /// Where a follower must end, if its Fetch may be from before an ``OrderedTruncation``.
+  mutating func unconfirmedTruncation(of id: BrokerID, at offset: Offset, on connection: Int, leaderEnd: Offset)
+    -> Offset?
+  {
+    withLeader { leader -> Offset? in
+      guard let index = leader.followers.firstIndex(where: { $0.id == id }) else { return nil }
+      return leader.followers[index].doubtFetch(at: offset, on: connection, leaderEnd: leaderEnd)
+    } ?? nil
   }
 
   /// Called after a mirror's log was cut, or has begun again at another offset.

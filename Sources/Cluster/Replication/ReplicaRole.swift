@@ -53,8 +53,8 @@ struct FollowerProgress: Sendable {
   var lastCaughtUp: Instant
   var lastFetch: Instant = .zero
   var leaderEndAtLastFetch: Offset = .none
-  /// In a mirror's copy: where it was told to end, until it has fetched from there. Otherwise `.none`.
-  var truncatesTo: Offset = .none
+  /// Only in a mirror's copy.
+  var truncation: OrderedTruncation?
 
   /// `lastCaughtUp` of a replica that was out of sync when the leadership began, or when its broker restarted. The next
   /// event may have a slightly earlier time, so the lag must not depend on it.

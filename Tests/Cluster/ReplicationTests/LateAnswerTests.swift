@@ -29,10 +29,11 @@ import Testing
       replicas: brokers.map { ReplicaBroker(id: $0, brokerEpoch: BrokerEpoch(1), isEligible: true) }, isr: brokers,
       leader: BrokerID(1), leaderEpoch: LeaderEpoch(100_000), partitionEpoch: PartitionEpoch(1))
     leader.apply(metadata, at: .zero, log: &log, into: &effects)
-    func truncation(afterFetchAt offset: Int64) -> Offset? {
+    func truncation(afterFetchAt offset: Int64, on connection: Int = 2) -> Offset? {
       let decision = leader.followerFetch(
-        from: BrokerID(2), brokerEpoch: BrokerEpoch(1), currentLeaderEpoch: .none, fetchOffset: Offset(offset),
-        lastFetchedEpoch: LeaderEpoch(1), logStartOffset: .zero, at: .zero, log: log, into: &effects)
+        from: BrokerID(2), on: connection, brokerEpoch: BrokerEpoch(1), currentLeaderEpoch: .none,
+        fetchOffset: Offset(offset), lastFetchedEpoch: LeaderEpoch(1), logStartOffset: .zero, at: .zero, log: log,
+        into: &effects)
       return if case .diverging(_, let end, _, _) = decision { end } else { nil }
     }
     #expect(truncation(afterFetchAt: 50) == Offset(46))
@@ -40,8 +41,15 @@ import Testing
     #expect(truncation(afterFetchAt: 50) == Offset(46))
     #expect(leader.highWatermark < Offset(50))
     #expect(truncation(afterFetchAt: 46) == nil)
-    #expect(truncation(afterFetchAt: 50) == nil)
+    #expect(truncation(afterFetchAt: 48) == nil)
+    #expect(truncation(afterFetchAt: 50, on: 1) == Offset(48))
+    #expect(truncation(afterFetchAt: 50) == Offset(48))
+    #expect(leader.highWatermark == Offset(48))
+    #expect(truncation(afterFetchAt: 48, on: 3) == nil)
+    #expect(truncation(afterFetchAt: 50, on: 3) == nil)
     #expect(leader.highWatermark == Offset(50))
+    log.logEndOffset = Offset(55)
+    #expect(truncation(afterFetchAt: 55, on: 4) == nil)
   }
 
   private func follower(_ log: inout Ends) -> PartitionReplica {
