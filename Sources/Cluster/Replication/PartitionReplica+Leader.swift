@@ -73,6 +73,8 @@ extension PartitionReplica {
     guard let broker = metadata?.broker(id), id != localID, brokerEpoch == .none || brokerEpoch >= broker.brokerEpoch
     else { return .error(.notLeaderOrFollower) }
     let end = log.logEndOffset
+    // An `OrderedTruncation` is remembered only for a broker epoch that the metadata confirms.
+    if isMirror, brokerEpoch > broker.brokerEpoch, fetchOffset > end { return .error(.notLeaderOrFollower) }
     if isMirror, brokerEpoch == broker.brokerEpoch,
       let cut = unconfirmedTruncation(
         of: id, at: lastFetchedEpoch == .none ? .none : fetchOffset, on: connection, leaderEnd: end)
@@ -107,7 +109,7 @@ extension PartitionReplica {
       var follower = leader.followers[index]
       // A restarted broker may have much to copy, so writes wait for it only when it has caught up again.
       if follower.brokerEpoch != brokerEpoch, !leader.isInMaximalISR(id) {
-        follower = FollowerProgress(id: id, lastCaughtUp: FollowerProgress.never)
+        follower = FollowerProgress(id: id, lastCaughtUp: FollowerProgress.never, truncation: follower.truncation)
       }
       follower.brokerEpoch = brokerEpoch
       follower.logStartOffset = logStartOffset

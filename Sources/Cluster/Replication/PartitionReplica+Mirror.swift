@@ -2,13 +2,15 @@ import Primitives
 
 /// A follower that is ahead of a mirror's new leader truncates, and the leader then copies the same records again. So a
 /// late Fetch from before the truncation would fit the log, and acknowledge records that the follower no longer has.
-/// Until the follower has them again, only the connection on which it has obeyed can say that it has more.
+/// Until it has them again, only the connection on which it was told, and has obeyed, can say that it has more.
 struct OrderedTruncation: Sendable {
   /// No record from here on was counted.
-  let end: Offset
+  var end: Offset
   /// No late Fetch has a higher offset.
   let formerEnd: Offset
-  var obeyedOn: Int?
+  /// Where the follower was told last.
+  let connection: Int
+  var isObeyed = false
 }
 
 extension FollowerProgress {
@@ -16,16 +18,16 @@ extension FollowerProgress {
   /// - Returns: where the follower must end, if this Fetch may be from before a truncation.
   fileprivate mutating func doubtFetch(at offset: Offset, on connection: Int, leaderEnd: Offset) -> Offset? {
     let formerEnd = max(offset, truncation?.formerEnd ?? .none)
-    if let ordered = truncation, offset > ordered.end, connection != ordered.obeyedOn {
-      truncation = OrderedTruncation(end: ordered.end, formerEnd: formerEnd)
+    if let ordered = truncation, offset > ordered.end, !ordered.isObeyed || connection != ordered.connection {
+      truncation = OrderedTruncation(end: ordered.end, formerEnd: formerEnd, connection: connection)
       return ordered.end
     }
     if offset > leaderEnd {
-      truncation = OrderedTruncation(end: leaderEnd, formerEnd: formerEnd)
-    } else if let ordered = truncation, offset < formerEnd {
-      truncation = OrderedTruncation(end: max(offset, ordered.end), formerEnd: formerEnd, obeyedOn: connection)
-    } else {
-      truncation = nil
+      truncation = OrderedTruncation(end: leaderEnd, formerEnd: formerEnd, connection: connection)
+    } else if var ordered = truncation, connection == ordered.connection {
+      ordered.isObeyed = true
+      ordered.end = max(offset, ordered.end)
+      truncation = offset < formerEnd ? ordered : nil
     }
     return nil
   }

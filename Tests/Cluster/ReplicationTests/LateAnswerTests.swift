@@ -17,39 +17,62 @@ import Testing
     mutating func advanceLogStart(to offset: Offset) { logStartOffset = offset }
   }
 
-  @Test func aMirrorsLeaderCountsNoFetchFromBeforeATruncation() {
-    let brokers = [BrokerID(1), BrokerID(2)]
+  /// A mirror's new leader, whose log ends at 46.
+  private struct MirrorLeader {
     var log = Ends(logEndOffset: Offset(46))
-    var effects: [ReplicationEffect] = []
-    var leader = PartitionReplica(
+    var replica = PartitionReplica(
       partition: TopicIDPartition(.metadataTopic, PartitionID(0)), localID: BrokerID(1), brokerEpoch: BrokerEpoch(1),
       configuration: .init(replicaLagTimeMax: .seconds(30), minInSyncReplicas: 1))
-    leader.isMirror = true
-    let metadata = PartitionMetadata(
-      replicas: brokers.map { ReplicaBroker(id: $0, brokerEpoch: BrokerEpoch(1), isEligible: true) }, isr: brokers,
-      leader: BrokerID(1), leaderEpoch: LeaderEpoch(100_000), partitionEpoch: PartitionEpoch(1))
-    leader.apply(metadata, at: .zero, log: &log, into: &effects)
-    func truncation(afterFetchAt offset: Int64, on connection: Int = 2) -> Offset? {
-      let decision = leader.followerFetch(
-        from: BrokerID(2), on: connection, brokerEpoch: BrokerEpoch(1), currentLeaderEpoch: .none,
+    private var effects: [ReplicationEffect] = []
+
+    init(followerIsInSync: Bool) {
+      let brokers = [BrokerID(1), BrokerID(2)]
+      replica.isMirror = true
+      let metadata = PartitionMetadata(
+        replicas: brokers.map { ReplicaBroker(id: $0, brokerEpoch: BrokerEpoch(1), isEligible: true) },
+        isr: followerIsInSync ? brokers : [BrokerID(1)], leader: BrokerID(1), leaderEpoch: LeaderEpoch(100_000),
+        partitionEpoch: PartitionEpoch(1))
+      replica.apply(metadata, at: .zero, log: &log, into: &effects)
+    }
+
+    mutating func fetch(at offset: Int64, on connection: Int, brokerEpoch: Int64 = 1) -> String {
+      let decision = replica.followerFetch(
+        from: BrokerID(2), on: connection, brokerEpoch: BrokerEpoch(brokerEpoch), currentLeaderEpoch: .none,
         fetchOffset: Offset(offset), lastFetchedEpoch: LeaderEpoch(1), logStartOffset: .zero, at: .zero, log: log,
         into: &effects)
-      return if case .diverging(_, let end, _, _) = decision { end } else { nil }
+      return switch decision {
+      case .diverging(_, let end, _, _): "end at \(end.rawValue)"
+      case .read: "read"
+      case .error: "later"
+      }
     }
-    #expect(truncation(afterFetchAt: 50) == Offset(46))
-    log.logEndOffset = Offset(50)
-    #expect(truncation(afterFetchAt: 50) == Offset(46))
-    #expect(leader.highWatermark < Offset(50))
-    #expect(truncation(afterFetchAt: 46) == nil)
-    #expect(truncation(afterFetchAt: 48) == nil)
-    #expect(truncation(afterFetchAt: 50, on: 1) == Offset(48))
-    #expect(truncation(afterFetchAt: 50) == Offset(48))
-    #expect(leader.highWatermark == Offset(48))
-    #expect(truncation(afterFetchAt: 48, on: 3) == nil)
-    #expect(truncation(afterFetchAt: 50, on: 3) == nil)
-    #expect(leader.highWatermark == Offset(50))
-    log.logEndOffset = Offset(55)
-    #expect(truncation(afterFetchAt: 55, on: 4) == nil)
+  }
+
+  @Test(arguments: [true, false]) func aMirrorsLeaderCountsNoFetchFromBeforeATruncation(isInSync: Bool) {
+    var leader = MirrorLeader(followerIsInSync: isInSync)
+    #expect(leader.fetch(at: 50, on: 2) == "end at 46")
+    leader.log.logEndOffset = Offset(50)
+    #expect(leader.fetch(at: 50, on: 2) == "end at 46")
+    #expect(leader.fetch(at: 46, on: 2) == "read")
+    #expect(leader.fetch(at: 48, on: 2) == "read")
+    #expect(leader.fetch(at: 50, on: 1) == "end at 48")
+    #expect(leader.fetch(at: 50, on: 3) == "end at 48")
+    // These two were under way when the follower gave up their connection.
+    #expect(leader.fetch(at: 48, on: 2) == "read")
+    #expect(leader.fetch(at: 49, on: 2) == "end at 48")
+    #expect(leader.replica.highWatermark < Offset(49))
+
+    #expect(leader.fetch(at: 50, on: 3) == "end at 48")
+    #expect(leader.fetch(at: 48, on: 3) == "read")
+    #expect(leader.fetch(at: 50, on: 3) == "read")
+    #expect(leader.replica.highWatermark == Offset(50))
+    leader.log.logEndOffset = Offset(55)
+    #expect(leader.fetch(at: 55, on: 4) == "read")
+  }
+
+  @Test func aMirrorsLeaderOrdersNoTruncationThatItCannotRemember() {
+    var leader = MirrorLeader(followerIsInSync: false)
+    #expect(leader.fetch(at: 50, on: 1, brokerEpoch: 2) == "later")
   }
 
   private func follower(_ log: inout Ends) -> PartitionReplica {
