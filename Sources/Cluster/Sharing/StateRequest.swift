@@ -6,8 +6,8 @@ package struct StateRequest: Sendable {
     /// Replaces the state if it has a lower epoch, and creates it if there is none. With the same epoch, it is a
     /// repetition and changes nothing. An epoch of −1 stands for the next one.
     case initialize(stateEpoch: Int32, start: Offset)
-    /// Gets the state, and fences earlier leaders.
-    case read(LeaderEpoch)
+    /// Gets the state, and fences earlier leaders. In the same step, it forgets the records that the log has lost.
+    case read(LeaderEpoch, LogComparison? = nil)
     case write(stateEpoch: Int32, LeaderEpoch, start: Offset, [StoredRange])
     case delete
     /// Gets the state without its ranges, and changes nothing.
@@ -71,7 +71,8 @@ extension StateRequest {
     case .summarize: .answer(stored.map(StateAnswer.init) ?? StateAnswer())
     case .delete: stored == nil ? .answer(StateAnswer()) : .replace(nil)
     case .initialize(let stateEpoch, let start): Self.initialize(stored, stateEpoch, start, in: present())
-    case .read(let leaderEpoch): stored.map { Self.read($0, leaderEpoch) } ?? .answer(StateAnswer(StateAnswer.missing))
+    case .read(let leaderEpoch, let log):
+      stored.map { Self.read($0, leaderEpoch, log) } ?? .answer(StateAnswer(StateAnswer.missing))
     case .write(let stateEpoch, let leaderEpoch, let start, let ranges):
       stored.map { Self.write($0, stateEpoch, leaderEpoch, start, ranges) } ?? .answer(StateAnswer(StateAnswer.missing))
     }
@@ -91,12 +92,17 @@ extension StateRequest {
     return .replace(state)
   }
 
-  private static func read(_ stored: ShareState, _ leaderEpoch: LeaderEpoch) -> Decision {
+  private static func read(_ stored: ShareState, _ leaderEpoch: LeaderEpoch, _ log: LogComparison?) -> Decision {
     if leaderEpoch == .none || leaderEpoch == stored.leaderEpoch { return .answer(StateAnswer(stored)) }
     guard leaderEpoch > stored.leaderEpoch else { return .answer(StateAnswer(.fencedLeaderEpoch)) }
     var state = stored
     state.leaderEpoch = leaderEpoch
-    return .update(state, changed: [])
+    guard log?.fits(stored) != false else { return .answer(StateAnswer(.fencedStateEpoch)) }
+    guard let end = log?.end, stored.end > end else { return .update(state, changed: []) }
+    // A stored start cannot fall within its epoch.
+    state.stateEpoch = stored.stateEpoch.adding(clamping: 1)
+    state.cut(at: end)
+    return .replace(state)
   }
 
   private static func write(

@@ -50,6 +50,30 @@ import Testing
     #expect(ask(.read(LeaderEpoch(1)))?.error == .fencedLeaderEpoch)
   }
 
+  @Test func aReadForgetsLostRecordsThatTheLastLeaderHasFinishedMeanwhile() throws {
+    write(start: 5)
+    let log = LogComparison(of: try #require(ask(.summarize)), end: Offset(8))
+    write(start: 20)
+    #expect(ask(.read(LeaderEpoch(2), log))?.start == Offset(8))
+    let summary = try #require(ask(.summarize))
+    #expect((summary.start, summary.finishedCount, summary.knownEpoch) == (Offset(8), 0, LeaderEpoch(2)))
+    #expect(try replay() == shard.states)
+
+    ask(.write(stateEpoch: summary.stateEpoch, LeaderEpoch(2), start: Offset(12), []))
+    #expect(ask(.read(LeaderEpoch(2), log))?.start == Offset(12))
+  }
+
+  @Test func aComparisonFromBeforeAnotherReadOrAResetIsRefused() throws {
+    write(start: 20)
+    let beforeRead = LogComparison(of: try #require(ask(.summarize)), end: Offset(8))
+    ask(.read(LeaderEpoch(2)))
+    #expect(ask(.read(LeaderEpoch(3), beforeRead))?.error == .fencedStateEpoch)
+    let beforeReset = LogComparison(of: try #require(ask(.summarize)), end: Offset(8))
+    ask(.initialize(stateEpoch: 1, start: Offset(30)))
+    #expect(ask(.read(LeaderEpoch(3), beforeReset))?.error == .fencedStateEpoch)
+    #expect(ask(.summarize)?.start == Offset(30))
+  }
+
   @Test func aLateWriteOrInitializationUndoesNothing() {
     write(start: 20)
     write(start: 5)

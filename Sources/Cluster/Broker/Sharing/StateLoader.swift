@@ -30,29 +30,17 @@ struct StateLoader {
     // Only the summary names the last leader.
     call(.summarize, done) { summary in
       guard summary.knownEpoch <= partition.leaderEpoch else { return done(.failure(.fencedLeaderEpoch)) }
-      // A read with an epoch replaces that name. If this leader died after it, no other would know that it must go back.
-      read(in: .none, after: summary, done) { _ in
-        read(in: partition.leaderEpoch, after: summary, done) { state in
-          if state.start >= .zero { done(.success(state)) } else { chooseStart(of: state, done) }
-        }
+      let log = LogComparison(of: summary, end: endOfKnownRecords(lastLeader: summary.knownEpoch))
+      call(.read(partition.leaderEpoch, log), done) { state in
+        if state.stateEpoch != summary.stateEpoch { warnOfLostRecords(start: state.start) }
+        if state.start >= .zero { done(.success(state)) } else { chooseStart(of: state, done) }
       }
-    }
-  }
-
-  /// Calls `then` only if the state says nothing about records that the log has lost.
-  private func read(
-    in epoch: LeaderEpoch, after summary: StateAnswer, _ done: @escaping Done, then: @escaping (StateAnswer) -> Void
-  ) {
-    call(.read(epoch), done) { state in
-      guard state.stateEpoch == summary.stateEpoch else { return again(done) }
-      let end = endOfKnownRecords(lastLeader: summary.knownEpoch)
-      guard state.ranges.last?.offsets.upperBound ?? state.start > end else { return then(state) }
-      rewind(state, to: min(state.start, end), done)
     }
   }
 
   private func call(_ action: StateRequest.Action, _ done: @escaping Done, then: @escaping (StateAnswer) -> Void) {
     parts.calls.call(StateRequest(key, action), while: isWanted) { answer in
+      guard answer.error != .fencedStateEpoch else { return again(done) }
       if answer.error == .none, isWanted() { then(answer) } else { done(.failure(answer.error)) }
     }
   }
@@ -69,14 +57,10 @@ struct StateLoader {
     return log.epochs.entries.first { $0.epoch > lastLeader }?.startOffset ?? log.logEndOffset
   }
 
-  /// An unclean election has taken records that the state calls finished. New ones get their offsets, and must be
-  /// delivered. A stored start cannot fall within its epoch.
-  private func rewind(_ state: StateAnswer, to start: Offset, _ done: @escaping Done) {
+  private func warnOfLostRecords(start: Offset) {
     parts.data.log.warn(
       "share group goes back",
-      "\(group.label) partition=\(partition.name) to=\(start) reason=\"the log has no later records "
-        + "that it knows\"")
-    call(.initialize(stateEpoch: state.stateEpoch.adding(clamping: 1), start: start), done) { _ in load(done) }
+      "\(group.label) partition=\(partition.name) to=\(start) reason=\"the log has no later records that it knows\"")
   }
 
   private func chooseStart(of state: StateAnswer, _ done: @escaping Done) {

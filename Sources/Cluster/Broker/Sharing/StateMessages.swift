@@ -111,7 +111,9 @@ extension ReadShareGroupStateRequest: StateMessage {
     topics = Self.rows(items) { place, partition in
       var row = PartitionData()
       row.partition = partition
-      if case .read(let leaderEpoch) = items[place].action { row.leaderEpoch = leaderEpoch.rawValue }
+      guard case .read(let leaderEpoch, let log) = items[place].action else { return row }
+      row.leaderEpoch = leaderEpoch.rawValue
+      if let log { row.unknownTags[LogComparison.tag] = [log] }
       return row
     } in: { id, rows in
       var topic = ReadStateData()
@@ -123,7 +125,10 @@ extension ReadShareGroupStateRequest: StateMessage {
 
   var items: [StateRequest] {
     topics.flatMap { topic in
-      topic.partitions.map { StateRequest(groupId, topic.topicId, $0.partition, .read(LeaderEpoch($0.leaderEpoch))) }
+      topic.partitions.map { row in
+        let logs: [LogComparison] = row.unknownTags[LogComparison.tag]
+        return StateRequest(groupId, topic.topicId, row.partition, .read(LeaderEpoch(row.leaderEpoch), logs.first))
+      }
     }
   }
 
