@@ -275,9 +275,9 @@ LONG_REQUESTS = {
 }
 
 
-def turns(cluster):
+def turns(urls):
     """For each loop: how many turns it has reported as long, and its longest recent turn."""
-    pages = {broker: page(cluster, broker) for broker in (1, 2, 3)}
+    pages = {broker: metrics.page(url) for broker, url in urls.items()}
     return {(broker, loop): (found.get("streamsocial_loop_long_turns_total", loop=loop),
                              found.get("streamsocial_loop_longest_turn_seconds", loop=loop))
             for broker, found in pages.items() for loop in ("data", "control")}
@@ -292,12 +292,13 @@ def yardstick():
     return (time.thread_time() - begun) / 5
 
 
-@contextlib.contextmanager
-def nobody_waits(cluster, broker):
-    """Another client gets all its answers, and no turn of a loop does much more work than decoding one request.
-    Brokers report turns over 50 ms, which a slow machine needs for less work. So such a turn is compared with fixed
-    work on the same machine. Neither the machine's speed nor its load decides the result."""
-    before = turns(cluster)
+def nobody_waits(cluster, broker, work):
+    """Does the work three times. Another client gets all its answers, and no turn of a loop does much more work than
+    decoding one request. Brokers report turns over 50 ms, which a slow machine needs for less work. So such a turn is
+    compared with fixed work on the same machine. A virtual machine also counts its own pauses as a thread's processor
+    time. So only a loop that has a long turn each time has it from the work."""
+    urls = {entry["id"]: entry["metrics_url"] for entry in cluster.status()["brokers"]}
+    readings = [turns(urls)]
     stop = threading.Event()
 
     def ask(healthy):
@@ -309,24 +310,30 @@ def nobody_waits(cluster, broker):
         healthy.metadata(["large"])
         asking = threads.submit(ask, healthy)
         try:
-            yield
+            for _ in range(3):
+                work()
+                readings.append(turns(urls))
         finally:
             stop.set()
         asking.result()
-    for loop, (long_turns, longest) in turns(cluster).items():
-        earlier_long_turns, earlier_longest = before[loop]
-        if long_turns > earlier_long_turns:
-            assert longest <= max(earlier_longest, 3 * yardstick()), f"{loop}: its broker.log names the work"
+    for node, loop in readings[0]:
+        long_turns, longest = zip(*(reading[node, loop] for reading in readings))
+        if len(set(long_turns)) == len(readings):
+            log = (cluster.directory / f"broker-{node}" / "broker.log").read_text().splitlines()
+            warnings = [line for line in log if f"loop={loop}" in line]
+            assert longest[-1] <= max(longest[0], 3 * yardstick()), warnings[-3:]
 
 
 @pytest.mark.parametrize("name", LONG_REQUESTS)
 def test_long_requests_delay_nobody(cluster, records, name):
     key, version, body, *flexible = LONG_REQUESTS[name]
-    with nobody_waits(cluster, records), cluster.connect(records) as connection:
-        connection.socket.settimeout(60)
-        for _ in range(3):
-            with contextlib.suppress(Closed):
-                connection.ask(key, version, body, flexible=bool(flexible))
+
+    def ask():
+        with cluster.connect(records) as connection, contextlib.suppress(Closed):
+            connection.socket.settimeout(60)
+            connection.ask(key, version, body, flexible=bool(flexible))
+
+    nobody_waits(cluster, records, ask)
 
 
 @pytest.mark.parametrize("megabytes", [1.8, 30])
@@ -338,10 +345,14 @@ def test_batches_that_decompress_to_much_delay_nobody(cluster, records, megabyte
     folded = byte_string(batch([record(0, value=bytes(int(megabytes * 2**20)))], 1, attributes=GZIP))
     data = [struct.pack(">i", index) + folded for index in mine]
     times = [struct.pack(">iq", index, 1) for index in mine]
-    with nobody_waits(cluster, records), cluster.connect(records) as connection:
-        connection.socket.settimeout(60)
-        connection.ask(PRODUCE, 3, string(None) + struct.pack(">hi", 1, 30000) + array([string(topic) + array(data)]))
-        reader = connection.ask(2, 1, struct.pack(">i", -1) + array([string(topic) + array(times)]))
-    assert reader.int32() == 1 and reader.string() == topic
-    found = reader.array(lambda: (reader.int32(), reader.int16(), reader.int64(), reader.int64()))
-    assert [(index, error, offset) for index, error, _, offset in found] == [(index, 0, 0) for index in mine]
+
+    def write_and_search():
+        with cluster.connect(records) as connection:
+            connection.socket.settimeout(60)
+            connection.ask(PRODUCE, 3, string(None) + struct.pack(">hi", 1, 30000) + array([string(topic) + array(data)]))
+            reader = connection.ask(2, 1, struct.pack(">i", -1) + array([string(topic) + array(times)]))
+        assert reader.int32() == 1 and reader.string() == topic
+        found = reader.array(lambda: (reader.int32(), reader.int16(), reader.int64(), reader.int64()))
+        assert [(index, error, offset) for index, error, _, offset in found] == [(index, 0, 0) for index in mine]
+
+    nobody_waits(cluster, records, write_and_search)

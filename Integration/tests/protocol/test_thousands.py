@@ -32,14 +32,16 @@ def test_a_thousand_topics_in_one_request(cluster):
 def test_an_offset_deleted_again_and_again(cluster):
     cluster.create_topic("read", 1)
     broker = serving_coordinator(cluster, "readers")
-    with cluster.connect(broker) as connection:
-        connection.socket.settimeout(60)
-        offset = array([string("read") + array([struct.pack(">iqih", 0, 5, -1, 0)])])
-        connection.ask(8, 6, string("readers") + count(-1) + string("") + offset)
-        with nobody_waits(cluster, broker):
-            again = array([string("read") + count(200_000) + count(0) * 200_000])
-            reader = connection.ask(47, 0, string("readers") + again)
-    assert reader.int16() == 0
+    offset = array([string("read") + array([struct.pack(">iqih", 0, 5, -1, 0)])])
+    again = array([string("read") + count(200_000) + count(0) * 200_000])
+
+    def commit_and_delete():
+        with cluster.connect(broker) as connection:
+            connection.socket.settimeout(60)
+            connection.ask(8, 6, string("readers") + count(-1) + string("") + offset)
+            assert connection.ask(47, 0, string("readers") + again).int16() == 0
+
+    nobody_waits(cluster, broker, commit_and_delete)
 
 
 def test_quotas_of_thousands_of_users_are_described(cluster):
@@ -64,9 +66,9 @@ def test_quotas_of_thousands_of_users_are_described(cluster):
         connection.socket.settimeout(60)
         alter(connection, removes=False)
         until(lambda: described(connection) == users, 30, "the broker knows all quotas")
-        with nobody_waits(cluster, 1):
-            for _ in range(3):
-                assert described(connection) == users
+        answers = []
+        nobody_waits(cluster, 1, lambda: answers.append(described(connection)))
+        assert set(answers) == {users}
         alter(connection, removes=True)
 
 
@@ -87,8 +89,8 @@ def test_polls_that_wait_for_more_than_will_come(cluster):
         for connection in polls:
             connection.send(connection.frame(FETCH, 4, poll))
         until(lambda: waiting() >= 60, 10, "the polls wait")
-        with nobody_waits(cluster, 1), cluster.connect() as writer:
-            for _ in range(5):
-                writer.ask(PRODUCE, 3, string(None) + struct.pack(">hi", 1, 10_000) + records)
+        with cluster.connect() as writer:
+            request = string(None) + struct.pack(">hi", 1, 10_000) + records
+            nobody_waits(cluster, 1, lambda: writer.ask(PRODUCE, 3, request))
         for connection in polls:
-            assert len(connection.receive_frame()) > 5 * len(mine) * len(b"a little")
+            assert len(connection.receive_frame()) > 3 * len(mine) * len(b"a little")
