@@ -20,6 +20,8 @@ package final class DataLoop {
   /// Fetches that wait until `pace` lets them go on.
   var restingReaders: [() -> Void] = []
   var (leaderThrottle, followerThrottle) = (Throttle(), Throttle())
+  /// How often this broker has truncated a mirror's copy.
+  var mirrorTruncations: Int64 = 0
   /// Nil without a bucket.
   package internal(set) var tiers: Tiers?
   /// From here on `LogStore` closes the logs. Requests that still arrive must not reach them.

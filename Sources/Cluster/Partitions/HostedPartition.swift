@@ -252,11 +252,12 @@ package final class HostedPartition {
 
   /// What a follower may read. Its Fetch acknowledges the records before its offset.
   package func followerFetch(
-    _ wanted: FetchRequest.FetchPartition, from id: BrokerID, on connection: Int, brokerEpoch: BrokerEpoch,
+    _ wanted: FetchRequest.FetchPartition, from id: BrokerID, brokerEpoch: BrokerEpoch, truncations: Int64,
     at now: Instant
   ) -> FetchDecision {
     let decision = replica.followerFetch(
-      from: id, on: connection, brokerEpoch: brokerEpoch, currentLeaderEpoch: LeaderEpoch(wanted.currentLeaderEpoch),
+      from: id, brokerEpoch: brokerEpoch, truncations: truncations,
+      currentLeaderEpoch: LeaderEpoch(wanted.currentLeaderEpoch),
       fetchOffset: Offset(wanted.fetchOffset), lastFetchedEpoch: LeaderEpoch(wanted.lastFetchedEpoch),
       logStartOffset: Offset(wanted.logStartOffset), at: now, log: ReplicaLogAdapter(log), into: &effects)
     performEffects()
@@ -388,6 +389,7 @@ package final class HostedPartition {
     case .truncated(let offset, let below):
       // After a crash, records beyond the truncation must not count as durable. The leader sends none in this turn.
       data.storage.logWasCut(name)
+      if replica.isMirror { data.mirrorTruncations += 1 }
       if below {
         data.log.error("log truncated below the high watermark", "partition=\(name) to=\(offset)")
       } else {

@@ -63,7 +63,7 @@ extension PartitionReplica {
   /// to send. `lastFetchedEpoch` is −1 for an empty log. Where there is authentication, the sender must have been
   /// authenticated as a broker (CVE-2018-1288).
   public mutating func followerFetch(
-    from id: BrokerID, on connection: Int = 0, brokerEpoch: BrokerEpoch, currentLeaderEpoch: LeaderEpoch,
+    from id: BrokerID, brokerEpoch: BrokerEpoch, truncations: Int64 = 0, currentLeaderEpoch: LeaderEpoch,
     fetchOffset: Offset, lastFetchedEpoch: LeaderEpoch, logStartOffset: Offset, at now: Instant, log: some ReplicaLog,
     into effects: inout [ReplicationEffect]
   ) -> FollowerFetchDecision {
@@ -73,14 +73,17 @@ extension PartitionReplica {
     guard let broker = metadata?.broker(id), id != localID, brokerEpoch == .none || brokerEpoch >= broker.brokerEpoch
     else { return .error(.notLeaderOrFollower) }
     let end = log.logEndOffset
-    // An `OrderedTruncation` is remembered only for a broker epoch that the metadata confirms.
+    // A truncation is remembered only for a broker epoch that the metadata confirms.
     if isMirror, brokerEpoch > broker.brokerEpoch, fetchOffset > end { return .error(.notLeaderOrFollower) }
-    if isMirror, brokerEpoch == broker.brokerEpoch,
-      let cut = unconfirmedTruncation(
-        of: id, at: lastFetchedEpoch == .none ? .none : fetchOffset, on: connection, leaderEnd: end)
-    {
-      return .diverging(
-        epoch: lastFetchedEpoch, endOffset: cut, highWatermark: highWatermark, logStartOffset: log.logStartOffset)
+    if isMirror, brokerEpoch == broker.brokerEpoch {
+      let offset = lastFetchedEpoch == .none ? .none : fetchOffset
+      switch doubtFetch(from: id, at: offset, after: truncations, in: brokerEpoch, leaderEnd: end) {
+      case .mustEnd(let cut):
+        return .diverging(
+          epoch: lastFetchedEpoch, endOffset: cut, highWatermark: highWatermark, logStartOffset: log.logStartOffset)
+      case .overtaken: return .error(.notLeaderOrFollower)
+      case nil: break
+      }
     }
     if isMirror, lastFetchedEpoch > log.latestEpoch ?? .none {
       // A mirror's leader has no epoch of its own, so a follower may know a newer one.
@@ -109,7 +112,7 @@ extension PartitionReplica {
       var follower = leader.followers[index]
       // A restarted broker may have much to copy, so writes wait for it only when it has caught up again.
       if follower.brokerEpoch != brokerEpoch, !leader.isInMaximalISR(id) {
-        follower = FollowerProgress(id: id, lastCaughtUp: FollowerProgress.never, truncation: follower.truncation)
+        follower = FollowerProgress(id: id, lastCaughtUp: FollowerProgress.never, truncations: follower.truncations)
       }
       follower.brokerEpoch = brokerEpoch
       follower.logStartOffset = logStartOffset

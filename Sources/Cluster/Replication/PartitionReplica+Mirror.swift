@@ -2,45 +2,41 @@ import Primitives
 
 /// A follower that is ahead of a mirror's new leader truncates, and the leader then copies the same records again. So a
 /// late Fetch from before the truncation would fit the log, and acknowledge records that the follower no longer has.
-/// Until it has them again, only the connection on which it was told, and has obeyed, can say that it has more.
-struct OrderedTruncation: Sendable {
-  /// No record from here on was counted.
-  var end: Offset
-  /// No late Fetch has a higher offset.
-  let formerEnd: Offset
-  /// Where the follower was told last.
-  let connection: Int
-  var isObeyed = false
-}
+struct FollowerTruncations: Sendable {
+  enum Doubt {
+    /// The follower was told to end here, and has not yet fetched from there.
+    case mustEnd(Offset)
+    /// A Fetch from after a later truncation has arrived before this one.
+    case overtaken
+  }
 
-extension FollowerProgress {
+  private var brokerEpoch = BrokerEpoch.none
+  private var count: Int64 = 0
+  private var orderedEnd = Offset.none
+
   /// - Parameter offset: that of the Fetch. None for an empty log.
-  /// - Returns: where the follower must end, if this Fetch may be from before a truncation.
-  fileprivate mutating func doubtFetch(at offset: Offset, on connection: Int, leaderEnd: Offset) -> Offset? {
-    let formerEnd = max(offset, truncation?.formerEnd ?? .none)
-    if let ordered = truncation, offset > ordered.end, !ordered.isObeyed || connection != ordered.connection {
-      truncation = OrderedTruncation(end: ordered.end, formerEnd: formerEnd, connection: connection)
-      return ordered.end
-    }
-    if offset > leaderEnd {
-      truncation = OrderedTruncation(end: leaderEnd, formerEnd: formerEnd, connection: connection)
-    } else if var ordered = truncation, connection == ordered.connection {
-      ordered.isObeyed = true
-      ordered.end = max(offset, ordered.end)
-      truncation = offset < formerEnd ? ordered : nil
-    }
+  /// - Parameter truncations: how many the follower's broker had made when it sent the Fetch.
+  mutating func doubtFetch(at offset: Offset, after truncations: Int64, in epoch: BrokerEpoch, leaderEnd: Offset)
+    -> Doubt?
+  {
+    if epoch != brokerEpoch { (brokerEpoch, count, orderedEnd) = (epoch, 0, .none) }
+    guard truncations >= count else { return .overtaken }
+    count = truncations
+    if orderedEnd != .none, offset > orderedEnd { return .mustEnd(orderedEnd) }
+    orderedEnd = offset > leaderEnd ? leaderEnd : .none
     return nil
   }
 }
 
 extension PartitionReplica {
-  /// Where a follower must end, if its Fetch may be from before an ``OrderedTruncation``.
-  mutating func unconfirmedTruncation(of id: BrokerID, at offset: Offset, on connection: Int, leaderEnd: Offset)
-    -> Offset?
-  {
-    withLeader { leader -> Offset? in
+  /// Nil if the Fetch is not from before a truncation.
+  mutating func doubtFetch(
+    from id: BrokerID, at offset: Offset, after truncations: Int64, in epoch: BrokerEpoch, leaderEnd: Offset
+  ) -> FollowerTruncations.Doubt? {
+    withLeader { leader -> FollowerTruncations.Doubt? in
       guard let index = leader.followers.firstIndex(where: { $0.id == id }) else { return nil }
-      return leader.followers[index].doubtFetch(at: offset, on: connection, leaderEnd: leaderEnd)
+      return leader.followers[index].truncations.doubtFetch(
+        at: offset, after: truncations, in: epoch, leaderEnd: leaderEnd)
     } ?? nil
   }
 

@@ -54,7 +54,7 @@ struct FollowerProgress: Sendable {
   var lastFetch: Instant = .zero
   var leaderEndAtLastFetch: Offset = .none
   /// Only in a mirror's copy.
-  var truncation: OrderedTruncation?
+  var truncations = FollowerTruncations()
 
   /// `lastCaughtUp` of a replica that was out of sync when the leadership began, or when its broker restarted. The next
   /// event may have a slightly earlier time, so the lag must not depend on it.

@@ -35,9 +35,9 @@ import Testing
       replica.apply(metadata, at: .zero, log: &log, into: &effects)
     }
 
-    mutating func fetch(at offset: Int64, on connection: Int, brokerEpoch: Int64 = 1) -> String {
+    mutating func fetch(at offset: Int64, truncations: Int64, brokerEpoch: Int64 = 1) -> String {
       let decision = replica.followerFetch(
-        from: BrokerID(2), on: connection, brokerEpoch: BrokerEpoch(brokerEpoch), currentLeaderEpoch: .none,
+        from: BrokerID(2), brokerEpoch: BrokerEpoch(brokerEpoch), truncations: truncations, currentLeaderEpoch: .none,
         fetchOffset: Offset(offset), lastFetchedEpoch: LeaderEpoch(1), logStartOffset: .zero, at: .zero, log: log,
         into: &effects)
       return switch decision {
@@ -50,29 +50,19 @@ import Testing
 
   @Test(arguments: [true, false]) func aMirrorsLeaderCountsNoFetchFromBeforeATruncation(isInSync: Bool) {
     var leader = MirrorLeader(followerIsInSync: isInSync)
-    #expect(leader.fetch(at: 50, on: 2) == "end at 46")
+    #expect(leader.fetch(at: 50, truncations: 0) == "end at 46")
     leader.log.logEndOffset = Offset(50)
-    #expect(leader.fetch(at: 50, on: 2) == "end at 46")
-    #expect(leader.fetch(at: 46, on: 2) == "read")
-    #expect(leader.fetch(at: 48, on: 2) == "read")
-    #expect(leader.fetch(at: 50, on: 1) == "end at 48")
-    #expect(leader.fetch(at: 50, on: 3) == "end at 48")
-    // These two were under way when the follower gave up their connection.
-    #expect(leader.fetch(at: 48, on: 2) == "read")
-    #expect(leader.fetch(at: 49, on: 2) == "end at 48")
-    #expect(leader.replica.highWatermark < Offset(49))
-
-    #expect(leader.fetch(at: 50, on: 3) == "end at 48")
-    #expect(leader.fetch(at: 48, on: 3) == "read")
-    #expect(leader.fetch(at: 50, on: 3) == "read")
+    #expect(leader.fetch(at: 50, truncations: 0) == "end at 46")
+    #expect(leader.fetch(at: 46, truncations: 1) == "read")
+    #expect(leader.fetch(at: 50, truncations: 0) == "later")
+    #expect(leader.replica.highWatermark < Offset(50))
+    #expect(leader.fetch(at: 50, truncations: 1) == "read")
     #expect(leader.replica.highWatermark == Offset(50))
-    leader.log.logEndOffset = Offset(55)
-    #expect(leader.fetch(at: 55, on: 4) == "read")
   }
 
   @Test func aMirrorsLeaderOrdersNoTruncationThatItCannotRemember() {
     var leader = MirrorLeader(followerIsInSync: false)
-    #expect(leader.fetch(at: 50, on: 1, brokerEpoch: 2) == "later")
+    #expect(leader.fetch(at: 50, truncations: 0, brokerEpoch: 2) == "later")
   }
 
   private func follower(_ log: inout Ends) -> PartitionReplica {

@@ -95,7 +95,8 @@ package final class PartitionBench {
       var wanted = FetchRequest.FetchPartition()
       wanted.fetchOffset = partition.log.logEndOffset.rawValue
       _ = partition.followerFetch(
-        wanted, from: BrokerID(follower), on: 0, brokerEpoch: BrokerEpoch(Int64(follower)), at: partitions.data.now)
+        wanted, from: BrokerID(follower), brokerEpoch: BrokerEpoch(Int64(follower)), truncations: 0,
+        at: partitions.data.now)
     }
   }
 }

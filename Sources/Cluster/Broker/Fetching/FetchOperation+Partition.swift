@@ -39,7 +39,7 @@ extension FetchOperation {
   private func decide(_ part: FetchedPartition, _ partition: HostedPartition, at now: Instant) -> FetchDecision {
     session.isFollower
       ? partition.followerFetch(
-        part.wanted, from: replica, on: context.session.number, brokerEpoch: replicaEpoch, at: now)
+        part.wanted, from: replica, brokerEpoch: replicaEpoch, truncations: replicaTruncations, at: now)
       : partition.consumerFetch(part.wanted, rack: rack, isReadCommitted: isReadCommitted)
   }
 

@@ -31,6 +31,7 @@ final class FetchOperation {
   let maxWait: TimeSpan
   let replica: BrokerID
   let replicaEpoch: BrokerEpoch
+  let replicaTruncations: Int64
   let isReadCommitted: Bool
   let rack: String
   /// How many bytes are available while the request waits for more.
@@ -67,6 +68,7 @@ final class FetchOperation {
     maxBytes = min(Int(max(0, request.maxBytes)), sessions.maxBytes)
     maxWait = .milliseconds(Int64(max(0, request.maxWaitMs)))
     replicaEpoch = BrokerEpoch(context.version >= 15 ? request.replicaState.replicaEpoch : -1)
+    replicaTruncations = request.mirrorTruncations
     isReadCommitted = request.isolationLevel == 1
     rack = request.rackId
   }

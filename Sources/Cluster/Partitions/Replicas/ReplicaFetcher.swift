@@ -133,6 +133,7 @@ final class ReplicaFetcher {
     var request = FetchRequest()
     request.replicaState.replicaId = data.cluster.nodeID.rawValue
     request.replicaState.replicaEpoch = data.cluster.brokerEpoch.rawValue
+    if data.mirrorTruncations > 0 { request.mirrorTruncations = data.mirrorTruncations }
     // The first request of a session does not wait for records, because partitions that join meanwhile need the
     // session's id.
     isAnsweredAtOnce = (asked.isFull && !session.isRefused) || !joining.isEmpty
