@@ -68,8 +68,10 @@ struct ShareProgress {
     // A leader stores the start that it has chosen before it delivers anything.
     guard position.trusted.start >= .zero else { return Position(trusted: bare) }
     // A reset that repeats records still holds.
-    let isReset = state.stateEpoch != position.trusted.stateEpoch
-    if isReset, state.start >= .zero, state.start <= position.trusted.start { position.trusted = bare }
+    guard state.stateEpoch != position.trusted.stateEpoch, state.start >= .zero else { return position }
+    if state.start <= position.trusted.start { position.trusted = bare }
+    // After an unclean election, other records have the offsets beyond it.
+    position.trusted.cut(at: state.end)
     return position
   }
 

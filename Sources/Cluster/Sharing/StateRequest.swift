@@ -3,8 +3,8 @@ import Primitives
 /// A request of a partition's leader or of a group's coordinator about one stored ``ShareState``.
 package struct StateRequest: Sendable {
   package enum Action: Sendable {
-    /// Replaces the state if it has a lower epoch, and creates it if there is none. With the same epoch, it is a
-    /// repetition and changes nothing. An epoch of −1 stands for the next one.
+    /// Replaces the state if it has a lower epoch, and creates it if there is none. With the same epoch, it
+    /// changes nothing. An epoch of −1 stands for the next one.
     case initialize(stateEpoch: Int32, start: Offset)
     /// Gets the state, and fences earlier leaders. In the same step, it forgets the records that the log has lost.
     case read(LeaderEpoch, LogComparison? = nil)
@@ -83,7 +83,9 @@ extension StateRequest {
   ) -> Decision {
     let epoch = stateEpoch < 0 ? (stored?.stateEpoch ?? -1).adding(clamping: 1) : stateEpoch
     if let stored, epoch <= stored.stateEpoch, !flaw("a repeated initialization undoes progress") {
-      return .answer(StateAnswer(epoch < stored.stateEpoch ? .fencedStateEpoch : .none))
+      // A leader that goes back takes the next epoch, too.
+      let isRepetition = epoch == stored.stateEpoch && stored.leaderEpoch < .zero
+      return .answer(StateAnswer(isRepetition ? .none : .fencedStateEpoch))
     }
     var state = ShareState(stateEpoch: epoch, start: start)
     state.snapshotEpoch = stored?.snapshotEpoch ?? -1

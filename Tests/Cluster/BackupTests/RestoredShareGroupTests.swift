@@ -77,6 +77,14 @@ import Testing
     #expect(try restored("reset").start == Offset(1))
   }
 
+  @Test func recordsThatHaveTakenLostOffsetsAfterTheMomentAreNotFinished() throws {
+    try store("mail", start: 1, [range(4..<6, .accepted)], isLate: false)
+    try store("mail", start: 3, epoch: 4, isLate: true)
+    try old.restore()
+    #expect(try restored("mail").start == Offset(1))
+    #expect(try restored("mail").ranges == [])
+  }
+
   @Test func aGroupWithoutAStateBeforeTheMomentIsNamed() throws {
     try store("pruned", start: 2, [range(3..<5, .accepted)], isLate: true)
     #expect(try old.restore().shareGroupsAhead == ["pruned"])

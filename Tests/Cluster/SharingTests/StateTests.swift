@@ -74,6 +74,16 @@ import Testing
     #expect(ask(.summarize)?.start == Offset(30))
   }
 
+  @Test func aResetWhoseEpochALeaderHasTakenIsNotCalledDone() throws {
+    write(start: 20)
+    let summary = try #require(ask(.summarize))
+    ask(.read(LeaderEpoch(2), LogComparison(of: summary, end: Offset(8))))
+    #expect(ask(.initialize(stateEpoch: summary.stateEpoch + 1, start: .zero))?.error == .fencedStateEpoch)
+    for _ in 0..<2 {
+      #expect(ask(.initialize(stateEpoch: summary.stateEpoch + 2, start: .zero))?.error == ErrorCode.none)
+    }
+  }
+
   @Test func aLateWriteOrInitializationUndoesNothing() {
     write(start: 20)
     write(start: 5)

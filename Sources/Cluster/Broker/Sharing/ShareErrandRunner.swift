@@ -66,10 +66,13 @@ final class ShareErrandRunner {
       // With the lowest epoch, it replaces no state.
       call(.initialize(stateEpoch: 0, start: start)) { done($0.error == .none || $0.error == .fencedStateEpoch) }
     case .reset(let start):
-      // The epoch is chosen once, so that a late repetition cannot undo what members have done since.
-      call(.summarize) { summary in
+      // The request names its epoch, so that a late repetition cannot undo what members have done since.
+      call(.summarize) { [self] summary in
         guard summary.error == .none else { return done(false) }
-        call(.initialize(stateEpoch: summary.stateEpoch.adding(clamping: 1), start: start)) { done($0.error == .none) }
+        call(.initialize(stateEpoch: summary.stateEpoch.adding(clamping: 1), start: start)) { [self] answer in
+          guard answer.error == .fencedStateEpoch, isWanted() else { return done(answer.error == .none) }
+          data.retry(after: 1) { self.perform(step, key, while: isWanted, done) }
+        }
       }
     }
   }
