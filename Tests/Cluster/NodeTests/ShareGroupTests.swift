@@ -177,7 +177,7 @@ import Wire
     try cluster.start(victim)
   }
 
-  enum Past: CaseIterable { case read, reset, promoted, interruptedLoad }
+  enum Past: CaseIterable { case read, unfinished, reset, promoted, interruptedLoad }
 
   @Test(arguments: Past.allCases) func recordsThatTakeLostOffsetsAreNewJobs(past: Past) throws {
     if past == .promoted {
@@ -194,7 +194,8 @@ import Wire
     try nodes.untilDone(cluster, "shrink the ISR") { nodes.partitions(cluster).first?.isrNodes == [2] }
     try write(2)
     #expect(fetch() == [0, 1, 2])
-    #expect(say(.accept, 0...2) == ErrorCode.none)
+    let start: Int64 = past == .unfinished ? 0 : 1
+    #expect(say(.accept, (1 - start)...2) == ErrorCode.none)
     if past == .reset { try reset(to: 2) }
 
     cluster.hosts[1].kill()
@@ -205,9 +206,9 @@ import Wire
     if past == .interruptedLoad { try killLeaderWhenItHasReadTheState() }
     try nodes.untilDone(cluster, "tell the lag") { try position()?.lag ?? -1 >= 0 }
     let found = try #require(try position())
-    #expect(found == (start: 1, lag: 3))
+    #expect(found == (start: start, lag: 4 - start))
     sessionEpoch = 0
-    #expect(fetch() == [1, 2, 3])
+    #expect(fetch() == Array(start...3))
   }
 
   @Test func aRejectedRecordWaitsUntilItsTopicTakesLetters() throws {

@@ -44,7 +44,7 @@ final class SharePositions {
       unread.start = .zero
       unread.finishedCount = 0
       for id in added.intersection(wanted) { states[id] = unread }
-      withoutLostRecords(states) { [self] states in
+      withoutLostRecords(states, of: group.groupId) { [self] states in
         offsets(of: states.filter { $0.value.start >= .zero }.keys.sorted(), at: -1) { ends in
           for place in group.topics.indices { Self.fill(&group.topics[place], states, ends) }
           done(group)
@@ -56,16 +56,21 @@ final class SharePositions {
   /// After an unclean election, new records have offsets that a state calls finished. Its `StateLoader` mends that only
   /// when a worker comes. Until then the lag, a mirror and the eraser must not pass over those records.
   private func withoutLostRecords(
-    _ states: [TopicIDPartition: StateAnswer], _ done: @escaping ([TopicIDPartition: StateAnswer]) -> Void
+    _ states: [TopicIDPartition: StateAnswer], of group: String,
+    _ done: @escaping ([TopicIDPartition: StateAnswer]) -> Void
   ) {
     let cluster = data.cluster
     let outdated = states.filter { id, state in
       state.knownEpoch >= .zero && state.knownEpoch < cluster.partition(id)?.leaderEpoch ?? .none
     }
-    ends(ofEpochs: outdated.mapValues(\.knownEpoch)) { ends in
-      var states = states
-      for (id, end) in ends { states[id]?.cut(at: end) }
-      done(states)
+    ends(ofEpochs: outdated.mapValues(\.knownEpoch)) { [self] ends in
+      // A summary does not say which records beyond the start are finished.
+      let gapped = outdated.filter { $1.finishedCount > 0 && ends[$0] != nil }
+      ask(.read(.none), Set(gapped.keys), of: group) { wholes in
+        var states = states
+        for (id, end) in ends { states[id]?.cut(at: end, wholes?[id]?.ranges ?? []) }
+        done(states)
+      }
     }
   }
 
@@ -109,6 +114,13 @@ final class SharePositions {
   func summarize(
     _ partitions: Set<TopicIDPartition>, of group: String, _ done: @escaping ([TopicIDPartition: StateAnswer]?) -> Void
   ) {
+    ask(.summarize, partitions, of: group, done)
+  }
+
+  private func ask(
+    _ action: StateRequest.Action, _ partitions: Set<TopicIDPartition>, of group: String,
+    _ done: @escaping ([TopicIDPartition: StateAnswer]?) -> Void
+  ) {
     let sorted = partitions.sorted()
     let answers = OrderedAnswers<StateAnswer> { rows in
       done(rows.allSatisfy { $0.error == .none } ? Dictionary(uniqueKeysWithValues: zip(sorted, rows)) : nil)
@@ -117,7 +129,7 @@ final class SharePositions {
     let isWanted = { [data] in data.now < deadline }
     for id in sorted {
       let place = answers.expect()
-      calls.call(StateRequest(ShareKey(group: group, id), .summarize), while: isWanted) {
+      calls.call(StateRequest(ShareKey(group: group, id), action), while: isWanted) {
         answers.take($0, place)
       }
     }
@@ -181,10 +193,13 @@ final class SharePositions {
 
 extension StateAnswer {
   /// Makes a summary call nothing finished from `end` on.
-  fileprivate mutating func cut(at end: Offset) {
+  fileprivate mutating func cut(at end: Offset, _ ranges: [StoredRange]) {
     guard start >= .zero else { return }
-    start = min(start, end)
-    finishedCount = min(finishedCount, Int32(clamping: end - start))
+    var state = ShareState(stateEpoch: stateEpoch, start: start)
+    state.merge(start: start, ranges)
+    state.cut(at: end)
+    start = state.start
+    finishedCount = state.finishedCount
   }
 }
 
