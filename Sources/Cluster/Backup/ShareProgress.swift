@@ -70,7 +70,7 @@ struct ShareProgress {
     // A reset that repeats records still holds.
     guard state.stateEpoch != position.trusted.stateEpoch, state.start >= .zero else { return position }
     if state.start <= position.trusted.start { position.trusted = bare }
-    // After an unclean election, other records have the offsets beyond it.
+    // After an unclean election, new records may have the offsets from the new state's end on.
     position.trusted.cut(at: state.end)
     return position
   }
