@@ -108,6 +108,11 @@ extension PartitionLog {
         try io { () throws(FileError) in try fileSystem.unlink(path) }
       }
       try removeOffloadMark()
+      if logEndOffset > .zero, offset > logEndOffset {
+        // Before the new segment, an old one would bring back producers and open transactions that are outdated.
+        let path = directory
+        try io { () throws(FileError) in try fileSystem.syncDirectory(path) }
+      }
       segments = [try makeSegment(at: offset, now: now)]
       isDirectoryDirty = true
       isDirty = true

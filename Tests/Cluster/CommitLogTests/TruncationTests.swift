@@ -32,6 +32,26 @@ import Testing
     #expect(try log.add(try makeBatch()).baseOffset == Offset(500))
   }
 
+  /// The old segment's producers would be outdated by the records in between, which the log never had.
+  @Test func aPowerFailurePutsNoOldSegmentBeforeARestartedLog() throws {
+    var recovery = LogRecovery()
+    recovery.keepsGaps = true
+    for seed in UInt64(1)...40 {
+      let disk = MemoryFileSystem()
+      let log = try openLog(disk)
+      try log.add(try makeBatch(2, producer: 9, epoch: 0, sequence: 0))
+      try log.flush()
+      try disk.syncDirectory(disk.parent(of: "log"))
+      try log.truncateFully(startingAt: Offset(10))
+      var random = RandomSource(seed: seed)
+      disk.crash(using: &random)
+      let again = try PartitionLog.open(
+        directory: "log", config: LogConfig(), fileSystem: disk, recoveryPoint: .zero, logStartOffset: nil,
+        wasCleanShutdown: false, recovery: recovery, now: start)
+      #expect(again.logEndOffset < Offset(10) || again.producers.count == 0, "seed \(seed)")
+    }
+  }
+
   /// A leader that wrote nothing leaves an epoch that begins at its log's end. If the next leader does not know this
   /// epoch, the truncation removes no records, but must still remove the epoch (KAFKA-10706).
   @Test func truncationAtTheEndForgetsAnEpochWithoutRecords() throws {
