@@ -103,7 +103,8 @@ extension PartitionLog {
       parent: parentToSync, fileSystem: fileSystem)
   }
 
-  /// Ends a background flush. Moves the recovery point, unless the log was truncated meanwhile.
+  /// Ends a background flush. Unless the log was truncated meanwhile, it moves the recovery point, and ends a segment
+  /// that has waited for this flush.
   ///
   /// - Throws: ``LogError/file(_:)`` if the sync failed. Then nobody knows what is on the disk, and the log is
   ///   unusable. If only file descriptors were missing, the next flush does all of it again.
@@ -123,5 +124,6 @@ extension PartitionLog {
     }
     recoveryPoint = max(recoveryPoint, min(flush.upTo, logEndOffset))
     if flush.scope == .everything || flush.upTo > segmentAfterCut { unflushedCut = nil }
+    try rollIfAwaited()
   }
 }

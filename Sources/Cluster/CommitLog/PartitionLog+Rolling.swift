@@ -43,6 +43,12 @@ extension PartitionLog {
     return (0..<Self.longestWaitForFlush).contains(now.subtracting(clamping: since))
   }
 
+  /// Ends a segment whose flush is done. No further record may come, and compaction and tiers take only ended segments.
+  func rollIfAwaited() throws(LogError) {
+    guard let since = awaitsFlushSince, !isDirectoryDirty, !hasFailed else { return }
+    try roll(at: logEndOffset, now: since)
+  }
+
   /// In milliseconds.
   private static let longestWaitForFlush: Int64 = 1000
   /// A log with more segments than this begins new ones less often: for each further segment, a millisecond later.
@@ -64,9 +70,9 @@ extension PartitionLog {
   /// snapshot.
   func roll(at offset: Offset, now: Int64) throws(LogError) {
     let old = active
+    awaitsFlushSince = nil
     guard offset > old.baseOffset || old.size > 0 else { return }
     isDirty = true
-    awaitsFlushSince = nil
     try afterFailureStop { () throws(LogError) in
       try syncEndBeforeNextSegment()
       try old.sealIndexes()

@@ -348,6 +348,7 @@ public final class PartitionLog {
   /// Closes the log. If `clean` is true, first flushes it and writes a producer snapshot and complete indexes.
   public func close(clean: Bool) throws(LogError) {
     defer { for segment in segments { segment.file.close() } }
+    awaitsFlushSince = nil
     guard clean else { return }
     try checkUsable()
     try settleReplacement()

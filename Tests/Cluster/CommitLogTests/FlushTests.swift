@@ -58,6 +58,19 @@ import Testing
     try log.finishFlush(flush, flush.perform())
   }
 
+  @Test(arguments: [false, true]) func aSegmentThatWaitsForAFlushEndsWithoutAnotherRecord(isClosed: Bool) throws {
+    var config = LogConfig()
+    config.segmentMs = 1
+    let log = try openLog(MemoryFileSystem(), config)
+    log.isFlushedInBackground = true
+    for age in Int64(0)...1 { try log.add(try makeBatch(1, timestamp: start + 10 * age)) }
+    #expect(log.segmentBaseOffsets == [.zero])
+    let flush = try #require(try log.beginFlush(.endedSegments))
+    if isClosed { try log.close(clean: false) }
+    try log.finishFlush(flush, flush.perform())
+    #expect(log.segmentBaseOffsets == (isClosed ? [.zero] : [.zero, Offset(2)]))
+  }
+
   /// After a kill, recovery reads only the segments from the recovery point on.
   @Test func onlyWhatLiesBehindTheRecoveryPointIsScanned() throws {
     let disk = MemoryFileSystem()
