@@ -4,7 +4,7 @@ import Wire
 /// What a new leader has found when it compared a state's summary with its log. It travels in a tagged field.
 ///
 /// An unclean election may take records that the state calls finished. New ones get their offsets, and must be
-/// delivered. Only the state's leader epoch shows where they begin, and a read replaces that. So the coordinator goes
+/// delivered. Only the state's epochs show where they begin, and a read replaces those. So the coordinator goes
 /// back in the same step, whatever the last leader has written meanwhile.
 package struct LogComparison: WireStruct, Equatable {
   private var stateEpoch: Int32 = 0

@@ -51,6 +51,8 @@ package struct ShareState: Equatable, Sendable {
   package var stateEpoch: Int32
   /// The only leader of the partition that may write. Below zero until one has read the state; see `resetMark`.
   package var leaderEpoch = LeaderEpoch.none
+  /// The epochs of that leader's log, when it read the state.
+  var epochs = KnownEpochs()
   /// All records below it are finished. None until the first leader has applied `share.auto.offset.reset`.
   package private(set) var start: Offset
   /// In order, without overlaps, and not below `start`.

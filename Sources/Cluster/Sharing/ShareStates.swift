@@ -20,7 +20,7 @@ package struct ShareStates: Equatable, Sendable {
     }
   }
 
-  private static func heldBytes(_ state: ShareState?) -> Int { state.map { 200 + 24 * $0.ranges.count } ?? 0 }
+  private static func heldBytes(_ state: ShareState?) -> Int { state.map { 200 + 24 * $0.ranges.count + $0.epochs.bytes } ?? 0 }
 
   /// Applies a stored record, and returns its key. Nil for a record of an unknown type.
   @discardableResult
@@ -48,6 +48,7 @@ extension ShareState {
     self.init(stateEpoch: snapshot.stateEpoch, start: Offset(snapshot.startOffset))
     leaderEpoch = LeaderEpoch(snapshot.leaderEpoch)
     snapshotEpoch = snapshot.snapshotEpoch
+    epochs = KnownEpochs(in: snapshot.unknownTags)
     merge(start: start, snapshot.stateBatches.compactMap(StoredRange.init))
   }
 
@@ -67,6 +68,7 @@ extension ShareState {
     value.createTimestamp = wallClockMs
     value.writeTimestamp = wallClockMs
     value.stateBatches = ranges.map(\.batch)
+    epochs.write(into: &value.unknownTags)
     return (key.encoded(type: ShareSnapshotKey.type), value.encodedWithPrefix(0, version: 0))
   }
 

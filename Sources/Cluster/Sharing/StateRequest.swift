@@ -6,8 +6,9 @@ package struct StateRequest: Sendable {
     /// Replaces the state if it has a lower epoch, and creates it if there is none. With the same epoch, it
     /// changes nothing. An epoch of −1 stands for the next one.
     case initialize(stateEpoch: Int32, start: Offset)
-    /// Gets the state, and fences earlier leaders. In the same step, it forgets the records that the log has lost.
-    case read(LeaderEpoch, LogComparison? = nil)
+    /// Gets the state, and fences earlier leaders. In the same step, it forgets the records that the log has lost,
+    /// and stores the log's epochs for the next leader.
+    case read(LeaderEpoch, LogComparison? = nil, KnownEpochs = KnownEpochs())
     case write(stateEpoch: Int32, LeaderEpoch, start: Offset, [StoredRange])
     case delete
     /// Gets the state without its ranges, and changes nothing.
@@ -31,6 +32,7 @@ package struct StateAnswer: Sendable {
   package var start = Offset.none
   package var finishedCount: Int32 = -1
   package var ranges: [StoredRange] = []
+  package var epochs = KnownEpochs()
 
   /// The error of a read or write if the state is not initialized. Apache Kafka has no better one.
   package static let missing = ErrorCode.invalidRequest
@@ -43,6 +45,7 @@ package struct StateAnswer: Sendable {
     start = state.start
     finishedCount = state.finishedCount
     ranges = state.ranges
+    if state.epochs.belong(to: state.leaderEpoch) { epochs = state.epochs }
   }
 
   /// The partition's epoch in which the state was last read or reset. It knows nothing of the records of later epochs.
@@ -71,8 +74,8 @@ extension StateRequest {
     case .summarize: .answer(stored.map(StateAnswer.init) ?? StateAnswer())
     case .delete: stored == nil ? .answer(StateAnswer()) : .replace(nil)
     case .initialize(let stateEpoch, let start): Self.initialize(stored, stateEpoch, start, in: present())
-    case .read(let leaderEpoch, let log):
-      stored.map { Self.read($0, leaderEpoch, log) } ?? .answer(StateAnswer(StateAnswer.missing))
+    case .read(let leaderEpoch, let log, let epochs):
+      stored.map { Self.read($0, leaderEpoch, log, epochs) } ?? .answer(StateAnswer(StateAnswer.missing))
     case .write(let stateEpoch, let leaderEpoch, let start, let ranges):
       stored.map { Self.write($0, stateEpoch, leaderEpoch, start, ranges) } ?? .answer(StateAnswer(StateAnswer.missing))
     }
@@ -94,16 +97,20 @@ extension StateRequest {
     return .replace(state)
   }
 
-  private static func read(_ stored: ShareState, _ leaderEpoch: LeaderEpoch, _ log: LogComparison?) -> Decision {
+  private static func read(
+    _ stored: ShareState, _ leaderEpoch: LeaderEpoch, _ log: LogComparison?, _ epochs: KnownEpochs
+  ) -> Decision {
     if leaderEpoch == .none || leaderEpoch == stored.leaderEpoch { return .answer(StateAnswer(stored)) }
     guard leaderEpoch > stored.leaderEpoch else { return .answer(StateAnswer(.fencedLeaderEpoch)) }
     var state = stored
     state.leaderEpoch = leaderEpoch
+    state.epochs = epochs
     guard log?.fits(stored) != false else { return .answer(StateAnswer(.fencedStateEpoch)) }
-    guard let end = log?.end, stored.end > end else { return .update(state, changed: []) }
-    // A stored start cannot fall within its epoch.
-    state.stateEpoch = stored.stateEpoch.adding(clamping: 1)
-    state.cut(at: end)
+    if let end = log?.end, stored.end > end {
+      // A stored start cannot fall within its epoch.
+      state.stateEpoch = stored.stateEpoch.adding(clamping: 1)
+      state.cut(at: end)
+    }
     return .replace(state)
   }
 

@@ -204,7 +204,7 @@ package struct StateShard: Sendable {
     var bytes = 0
     while let key = keys.popFirst() {
       let state = exists(key.partition) ? states[key] : nil
-      bytes += 100 + key.group.utf8.count + 20 * (state?.ranges.count ?? 0)
+      bytes += 100 + key.group.utf8.count + (state.map { 20 * $0.ranges.count + $0.epochs.bytes } ?? 0)
       if bytes > Self.batchBytes, !changes.isEmpty { break }
       changes.append((key, state))
     }

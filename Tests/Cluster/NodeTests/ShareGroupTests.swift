@@ -211,6 +211,37 @@ import Wire
     #expect(fetch() == Array(start...3))
   }
 
+  /// Kills the leader, and starts the other replica, which has missed what the leader did alone.
+  private func electUncleanly(_ node: Int) throws {
+    cluster.hosts[leader].kill()
+    try cluster.start(node)
+    try nodes.untilDone(cluster, "elect the other replica") { nodes.leader(cluster) == node }
+    sessionEpoch = 0
+  }
+
+  @Test func recordsThatComeBackAtFinishedOffsetsAreJobs() throws {
+    #expect(set("min.insync.replicas", to: "1", ofType: 2, named: nodes.topic) == ErrorCode.none)
+    #expect(set("unclean.leader.election.enable", to: "true", ofType: 2, named: nodes.topic) == ErrorCode.none)
+    try keepPartition(on: [2, 3])
+    try reset(to: 0)
+    try write(1)
+    cluster.hosts[2].kill()
+    try nodes.untilDone(cluster, "shrink the ISR") { nodes.partitions(cluster).first?.isrNodes == [2] }
+    try write(2)
+    #expect(fetch() == [0, 1, 2])
+    #expect(say(.accept, 0...0) == ErrorCode.none)
+
+    // The two logs take turns, and have only the first record in common.
+    for (node, new) in [(2, 2), (1, 0), (2, 0)] {
+      try electUncleanly(node)
+      try write(new)
+      try nodes.untilDone(cluster, "tell the lag") { try position()?.lag ?? -1 >= 0 }
+      #expect(try #require(try position()) == (start: 1, lag: 2))
+      #expect(fetch() == [1, 2])
+      #expect(say(.accept, 1...2) == ErrorCode.none)
+    }
+  }
+
   @Test func aRejectedRecordWaitsUntilItsTopicTakesLetters() throws {
     #expect(set("errors.deadletterqueue.topic.name", to: "letters", ofType: 32, named: "jobs") == .invalidConfig)
     #expect(set("errors.deadletterqueue.topic.name", to: "dlq.jobs", ofType: 32, named: "jobs") == ErrorCode.none)

@@ -84,6 +84,26 @@ import Testing
     }
   }
 
+  @Test func theEpochsOfTheLastLeadersLogAreStored() throws {
+    let epochs = KnownEpochs([(LeaderEpoch(0), .zero), (LeaderEpoch(2), Offset(5))])
+    ask(.read(LeaderEpoch(2), nil, epochs))
+    write(start: 8, leader: 2)
+    #expect(ask(.summarize)?.epochs == epochs)
+    #expect(try replay() == shard.states)
+    // A mirror's log lacks its leader's epoch, and later gets others.
+    ask(.read(LeaderEpoch(3), nil, epochs))
+    #expect(ask(.summarize)?.epochs == KnownEpochs())
+  }
+
+  @Test func aComparisonGoesBackToTheLastCommonEpoch() {
+    let epochs = KnownEpochs([(LeaderEpoch(0), .zero), (LeaderEpoch(2), Offset(5)), (LeaderEpoch(4), Offset(9))])
+    #expect(epochs.compare(with: LeaderEpoch(4), endingAt: Offset(12)) == (Offset(12), nil))
+    #expect(epochs.compare(with: LeaderEpoch(3), endingAt: Offset(12)) == (Offset(9), LeaderEpoch(2)))
+    #expect(epochs.compare(with: LeaderEpoch(0), endingAt: Offset(7)) == (Offset(5), nil))
+    #expect(epochs.compare(with: LeaderEpoch(0), endingAt: Offset(3)) == (Offset(3), nil))
+    #expect(KnownEpochs().compare(with: LeaderEpoch(3), endingAt: Offset(12)) == (Offset(12), nil))
+  }
+
   @Test func aLateWriteOrInitializationUndoesNothing() {
     write(start: 20)
     write(start: 5)

@@ -63,7 +63,7 @@ final class SharePositions {
     let outdated = states.filter { id, state in
       state.knownEpoch >= .zero && state.knownEpoch < cluster.partition(id)?.leaderEpoch ?? .none
     }
-    ends(ofEpochs: outdated.mapValues(\.knownEpoch)) { [self] ends in
+    endsOfRecords(knownTo: outdated, askingFor: outdated.mapValues(\.knownEpoch)) { [self] ends in
       // A summary does not say which records beyond the start are finished.
       let gapped = outdated.filter { $1.finishedCount > 0 && ends[$0] != nil }
       ask(.read(.none), Set(gapped.keys), of: group) { wholes in
@@ -143,13 +143,35 @@ final class SharePositions {
       ListOffsetsRequest(asked, at: time)
     } read: { response in
       response.topics.flatMap { topic in
-        topic.partitions.filter { $0.errorCode == 0 }.map { (topic.name, $0.partitionIndex, $0.offset) }
+        topic.partitions.filter { $0.errorCode == 0 }.map { (topic.name, $0.partitionIndex, Offset($0.offset)) }
       }
     }
   }
 
-  /// Asks the leaders where these epochs end in their logs.
-  private func ends(ofEpochs epochs: [TopicIDPartition: LeaderEpoch], _ done: @escaping Found) {
+  /// Finds where the leaders' logs begin to differ from those that the states know. Each round asks for lower epochs.
+  private func endsOfRecords(
+    knownTo states: [TopicIDPartition: StateAnswer], askingFor epochs: [TopicIDPartition: LeaderEpoch],
+    _ done: @escaping Found
+  ) {
+    guard !epochs.isEmpty else { return done([:]) }
+    ends(ofEpochs: epochs) { [self] found in
+      var ends: [TopicIDPartition: Offset] = [:]
+      var next: [TopicIDPartition: LeaderEpoch] = [:]
+      for (id, (epoch, end)) in found {
+        guard let state = states[id], let asked = epochs[id] else { continue }
+        let step = state.epochs.compare(with: min(epoch, asked), endingAt: end)
+        ends[id] = step.end
+        next[id] = step.next
+      }
+      endsOfRecords(knownTo: states, askingFor: next) { done(ends.merging($0, uniquingKeysWith: min)) }
+    }
+  }
+
+  /// Asks the leaders for their highest epochs that are not above these, and where those end.
+  private func ends(
+    ofEpochs epochs: [TopicIDPartition: LeaderEpoch],
+    _ done: @escaping ([TopicIDPartition: (LeaderEpoch, Offset)]) -> Void
+  ) {
     askLeaders(of: epochs.keys.sorted(), done) { [cluster = data.cluster] asked in
       OffsetForLeaderEpochRequest(asked) { place in
         let id = TopicIDPartition(cluster.topic(named: place.topic)?.id ?? .zero, place.partition)
@@ -158,17 +180,18 @@ final class SharePositions {
     } read: { response in
       response.topics.flatMap { topic in
         topic.partitions.filter { $0.errorCode == 0 && $0.endOffset >= 0 }
-          .map { (topic.topic, $0.partition, $0.endOffset) }
+          .map { (topic.topic, $0.partition, (LeaderEpoch($0.leaderEpoch), Offset($0.endOffset))) }
       }
     }
   }
 
-  private func askLeaders<Request: RequestMessage>(
-    of wanted: [TopicIDPartition], _ done: @escaping Found, request: ([AskedTopic]) -> Request,
-    read: @escaping (Request.Response) -> [(topic: String, partition: Int32, offset: Int64)]
+  private func askLeaders<Request: RequestMessage, Answer>(
+    of wanted: [TopicIDPartition], _ done: @escaping ([TopicIDPartition: Answer]) -> Void,
+    request: ([AskedTopic]) -> Request,
+    read: @escaping (Request.Response) -> [(topic: String, partition: Int32, answer: Answer)]
   ) {
     let cluster = data.cluster
-    var found: [TopicIDPartition: Offset] = [:]
+    var found: [TopicIDPartition: Answer] = [:]
     let answers = OrderedAnswers<Void> { _ in done(found) }
     let byLeader = Dictionary(grouping: wanted) { cluster.partition($0).flatMap(cluster.liveLeader) ?? .none }
     for (leader, led) in byLeader.sorted(by: { $0.key < $1.key }) {
@@ -182,7 +205,7 @@ final class SharePositions {
       let place = answers.expect()
       channels.send(request(topics), to: leader) { response in
         for row in response.map(read) ?? [] {
-          found[TopicIDPartition(ids[row.topic] ?? .zero, PartitionID(row.partition))] = Offset(row.offset)
+          found[TopicIDPartition(ids[row.topic] ?? .zero, PartitionID(row.partition))] = row.answer
         }
         answers.take((), place)
       }

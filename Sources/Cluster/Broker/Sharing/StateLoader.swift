@@ -30,8 +30,9 @@ struct StateLoader {
     // Only the summary names the last leader.
     call(.summarize, done) { summary in
       guard summary.knownEpoch <= partition.leaderEpoch else { return done(.failure(.fencedLeaderEpoch)) }
-      let log = LogComparison(of: summary, end: endOfKnownRecords(lastLeader: summary.knownEpoch))
-      call(.read(partition.leaderEpoch, log), done) { state in
+      let log = LogComparison(of: summary, end: endOfRecords(knownTo: summary))
+      let epochs = KnownEpochs(partition.log.epochs.entries.map { ($0.epoch, $0.startOffset) })
+      call(.read(partition.leaderEpoch, log, epochs), done) { state in
         if state.stateEpoch != summary.stateEpoch { warnOfLostRecords(start: state.start) }
         if state.start >= .zero { done(.success(state)) } else { chooseStart(of: state, done) }
       }
@@ -51,10 +52,14 @@ struct StateLoader {
 
   /// The records from this offset on are not the ones that the last leader had, if it had any there. What a mirror
   /// has copied has lower epochs than any leader here.
-  private func endOfKnownRecords(lastLeader: LeaderEpoch) -> Offset {
+  private func endOfRecords(knownTo summary: StateAnswer) -> Offset {
     let log = partition.log
-    guard lastLeader >= .zero else { return log.logEndOffset }
-    return log.epochs.entries.first { $0.epoch > lastLeader }?.startOffset ?? log.logEndOffset
+    var end = log.logEndOffset
+    var next: LeaderEpoch? = summary.knownEpoch
+    while let asked = next, let found = log.epochs.endOffset(for: asked, logEndOffset: end) {
+      (end, next) = summary.epochs.compare(with: found.epoch, endingAt: min(end, found.offset))
+    }
+    return end
   }
 
   private func warnOfLostRecords(start: Offset) {

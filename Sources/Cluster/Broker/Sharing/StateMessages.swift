@@ -12,8 +12,11 @@ protocol StateMessage: BundledRequest, AuthorizedRequest where Item == StateRequ
 
 extension StateMessage {
   static func size(of item: StateRequest) -> Int {
-    guard case .write(_, _, _, let ranges) = item.action else { return 50 }
-    return 50 + 20 * ranges.count
+    switch item.action {
+    case .write(_, _, _, let ranges): 50 + 20 * ranges.count
+    case .read(_, _, let epochs): 50 + epochs.bytes
+    default: 50
+    }
   }
 
   static func canBundle(_ a: StateRequest, _ b: StateRequest) -> Bool { a.key.group == b.key.group }
@@ -111,9 +114,10 @@ extension ReadShareGroupStateRequest: StateMessage {
     topics = Self.rows(items) { place, partition in
       var row = PartitionData()
       row.partition = partition
-      guard case .read(let leaderEpoch, let log) = items[place].action else { return row }
+      guard case .read(let leaderEpoch, let log, let epochs) = items[place].action else { return row }
       row.leaderEpoch = leaderEpoch.rawValue
       if let log { row.unknownTags[LogComparison.tag] = [log] }
+      epochs.write(into: &row.unknownTags)
       return row
     } in: { id, rows in
       var topic = ReadStateData()
@@ -127,7 +131,8 @@ extension ReadShareGroupStateRequest: StateMessage {
     topics.flatMap { topic in
       topic.partitions.map { row in
         let logs: [LogComparison] = row.unknownTags[LogComparison.tag]
-        return StateRequest(groupId, topic.topicId, row.partition, .read(LeaderEpoch(row.leaderEpoch), logs.first))
+        let action = StateRequest.Action.read(LeaderEpoch(row.leaderEpoch), logs.first, KnownEpochs(in: row.unknownTags))
+        return StateRequest(groupId, topic.topicId, row.partition, action)
       }
     }
   }
@@ -283,6 +288,7 @@ extension ReadShareGroupStateSummaryRequest: StateMessage {
       row.leaderEpoch = answers[place].leaderEpoch.rawValue
       row.startOffset = answers[place].start.rawValue
       row.deliveryCompleteCount = answers[place].finishedCount
+      answers[place].epochs.write(into: &row.unknownTags)
       return row
     } in: { id, rows in
       var topic = Response.ReadStateSummaryResult()
@@ -300,6 +306,7 @@ extension ReadShareGroupStateSummaryRequest: StateMessage {
       answer.leaderEpoch = LeaderEpoch(row.leaderEpoch)
       answer.start = Offset(row.startOffset)
       answer.finishedCount = row.deliveryCompleteCount
+      answer.epochs = KnownEpochs(in: row.unknownTags)
       return answer
     }
   }
