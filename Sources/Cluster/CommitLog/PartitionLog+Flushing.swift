@@ -106,8 +106,8 @@ extension PartitionLog {
   /// Ends a background flush. Unless the log was truncated meanwhile, it moves the recovery point, and ends a segment
   /// that has waited for this flush.
   ///
-  /// - Throws: ``LogError/file(_:)`` if the sync failed. Then nobody knows what is on the disk, and the log is
-  ///   unusable. If only file descriptors were missing, the next flush does all of it again.
+  /// - Throws: ``LogError/file(_:)`` if the sync or the new segment failed. Then nobody knows what is on the disk, and
+  ///   the log is unusable. If the sync only lacked file descriptors, the next flush does all of it again.
   public func finishFlush(_ flush: LogFlush, _ failure: FileError?) throws(LogError) {
     isFlushing = false
     afterFlush?()

@@ -150,6 +150,7 @@ extension PartitionLog {
     while let segment = segments.popLast() { try segment.delete() }
     segments = [try makeSegment(at: mark.upTo, now: 0)]
     (isDirectoryDirty, isDirty) = (true, true)
+    awaitsFlushSince = nil
     recent.removeAll()
     uncommitted.removeAll()
     logStartOffset = max(logStartOffset, mark.start)

@@ -45,7 +45,7 @@ extension PartitionLog {
 
   /// Ends a segment whose flush is done. No further record may come, and compaction and tiers take only ended segments.
   func rollIfAwaited() throws(LogError) {
-    guard let since = awaitsFlushSince, !isDirectoryDirty, !hasFailed else { return }
+    guard let since = awaitsFlushSince, !isDirectoryDirty, !hasFailed, !fileSystem.isShortOfFiles else { return }
     try roll(at: logEndOffset, now: since)
   }
 

@@ -116,6 +116,7 @@ extension PartitionLog {
       segments = [try makeSegment(at: offset, now: now)]
       isDirectoryDirty = true
       isDirty = true
+      awaitsFlushSince = nil
       recent.removeAll()
       uncommitted.removeAll()
       logStartOffset = offset

@@ -96,7 +96,7 @@ final class JournalCheckpoint {
       var fatal: LogError?
       for ((debt, flush), failure) in zip(begun, failures) {
         do throws(LogError) { try debt.log.finishFlush(flush, failure) } catch {
-          if !error.isShortOfFiles, debt.log.owner != nil { fatal = error }
+          if !error.isShortOfFiles || debt.log.hasFailed, debt.log.owner != nil { fatal = error }
         }
         // A truncation makes a flush void.
         if !debt.isPaid { self.debts.append(debt) }
