@@ -100,11 +100,15 @@ extension StateRequest {
   private static func read(
     _ stored: ShareState, _ leaderEpoch: LeaderEpoch, _ log: LogComparison?, _ epochs: KnownEpochs
   ) -> Decision {
-    if leaderEpoch == .none || leaderEpoch == stored.leaderEpoch { return .answer(StateAnswer(stored)) }
-    guard leaderEpoch > stored.leaderEpoch else { return .answer(StateAnswer(.fencedLeaderEpoch)) }
+    guard leaderEpoch != .none else { return .answer(StateAnswer(stored)) }
+    guard leaderEpoch >= stored.leaderEpoch else { return .answer(StateAnswer(.fencedLeaderEpoch)) }
     var state = stored
     state.leaderEpoch = leaderEpoch
     state.epochs = epochs
+    if leaderEpoch == stored.leaderEpoch {
+      let areNew = epochs != stored.epochs && epochs.belong(to: leaderEpoch)
+      return areNew ? .replace(state) : .answer(StateAnswer(stored))
+    }
     guard log?.fits(stored) != false else { return .answer(StateAnswer(.fencedStateEpoch)) }
     if let end = log?.end, stored.end > end {
       // A stored start cannot fall within its epoch.

@@ -1,6 +1,7 @@
 import Metadata
 import Primitives
 import Sharing
+import SimulatedMachine
 import Simulator
 import Testing
 import Wire
@@ -177,14 +178,7 @@ import Wire
     try cluster.start(victim)
   }
 
-  enum Past: CaseIterable { case read, unfinished, reset, promoted, interruptedLoad }
-
-  @Test(arguments: Past.allCases) func recordsThatTakeLostOffsetsAreNewJobs(past: Past) throws {
-    if past == .promoted {
-      #expect(
-        set("streamsocial.mirror", to: "promoted east \(topicID) 100000", ofType: 2, named: nodes.topic)
-          == ErrorCode.none)
-    }
+  private func fetchThreeRecordsOfWhichAReplicaLacksTwo() throws {
     #expect(set("min.insync.replicas", to: "1", ofType: 2, named: nodes.topic) == ErrorCode.none)
     #expect(set("unclean.leader.election.enable", to: "true", ofType: 2, named: nodes.topic) == ErrorCode.none)
     try keepPartition(on: [2, 3])
@@ -194,6 +188,17 @@ import Wire
     try nodes.untilDone(cluster, "shrink the ISR") { nodes.partitions(cluster).first?.isrNodes == [2] }
     try write(2)
     #expect(fetch() == [0, 1, 2])
+  }
+
+  enum Past: CaseIterable { case read, unfinished, reset, promoted, interruptedLoad }
+
+  @Test(arguments: Past.allCases) func recordsThatTakeLostOffsetsAreNewJobs(past: Past) throws {
+    if past == .promoted {
+      #expect(
+        set("streamsocial.mirror", to: "promoted east \(topicID) 100000", ofType: 2, named: nodes.topic)
+          == ErrorCode.none)
+    }
+    try fetchThreeRecordsOfWhichAReplicaLacksTwo()
     let start: Int64 = past == .unfinished ? 0 : 1
     #expect(say(.accept, (1 - start)...2) == ErrorCode.none)
     if past == .reset { try reset(to: 2) }
@@ -220,15 +225,7 @@ import Wire
   }
 
   @Test func recordsThatComeBackAtFinishedOffsetsAreJobs() throws {
-    #expect(set("min.insync.replicas", to: "1", ofType: 2, named: nodes.topic) == ErrorCode.none)
-    #expect(set("unclean.leader.election.enable", to: "true", ofType: 2, named: nodes.topic) == ErrorCode.none)
-    try keepPartition(on: [2, 3])
-    try reset(to: 0)
-    try write(1)
-    cluster.hosts[2].kill()
-    try nodes.untilDone(cluster, "shrink the ISR") { nodes.partitions(cluster).first?.isrNodes == [2] }
-    try write(2)
-    #expect(fetch() == [0, 1, 2])
+    try fetchThreeRecordsOfWhichAReplicaLacksTwo()
     #expect(say(.accept, 0...0) == ErrorCode.none)
 
     // The two logs take turns, and have only the first record in common.
@@ -240,6 +237,38 @@ import Wire
       #expect(fetch() == [1, 2])
       #expect(say(.accept, 1...2) == ErrorCode.none)
     }
+  }
+
+  @Test func jobsThatALeaderTookFromTheBucketStayFinished() throws {
+    let bucket = SimulatedBucket(in: cluster.world, random: RandomSource(seed: 1))
+    cluster.bucket = bucket
+    for node in 0..<3 {
+      cluster.ownSettings[node] = [
+        "remote.log.storage.system.enable=true", "streamsocial.remote.url=http://bucket/simulated",
+        "streamsocial.remote.keys.location=/keys", "streamsocial.backup.interval.ms=1000",
+      ]
+      cluster.hosts[node].kill()
+      try cluster.start(node)
+    }
+    try nodes.makeTopic(cluster)
+    try fetchThreeRecordsOfWhichAReplicaLacksTwo()
+    cluster.world.run(for: .seconds(5))
+
+    bucket.isAway = true
+    try electUncleanly(2)
+    #expect(fetch() == [0])
+    #expect(say(.accept, 0...0) == ErrorCode.none)
+    bucket.isAway = false
+    try nodes.untilDone(cluster, "take the records from the bucket") { try position()?.lag == 2 }
+    #expect(fetch() == [1, 2])
+    #expect(say(.accept, 1...2) == ErrorCode.none)
+
+    let epoch = try #require(nodes.partitions(cluster).first).leaderEpoch
+    cluster.hosts[2].kill()
+    try cluster.start(2)
+    try nodes.untilDone(cluster, "elect it again") { nodes.partitions(cluster).first?.leaderEpoch ?? 0 > epoch }
+    try nodes.untilDone(cluster, "tell the lag") { try position()?.lag ?? -1 >= 0 }
+    #expect(try #require(try position()) == (start: 3, lag: 0))
   }
 
   @Test func aRejectedRecordWaitsUntilItsTopicTakesLetters() throws {

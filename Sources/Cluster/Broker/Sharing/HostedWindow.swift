@@ -28,6 +28,8 @@ final class HostedWindow {
   private(set) var isWatching = false
 
   private let epoch: LeaderEpoch
+  /// Where that epoch began in the log when the state last heard of it.
+  private var epochStart: Offset
   private let parts: SharingParts
   private var data: DataLoop { parts.data }
   private var stateEpoch: Int32 = 0
@@ -55,6 +57,7 @@ final class HostedWindow {
     self.group = group
     self.parts = parts
     epoch = partition.leaderEpoch
+    epochStart = partition.log.epochs.entries.last?.startOffset ?? .zero
     schedule()
     load()
   }
@@ -137,6 +140,17 @@ final class HostedWindow {
     }
   }
 
+  /// A leader that takes lost records over from the bucket begins its epoch again behind them. If the state did not
+  /// hear of that, the next leader would take them for other records, and deliver them again.
+  private func storeMovedEpoch() {
+    guard let own = partition.log.epochs.entries.last, own.epoch == epoch,
+      own.startOffset > max(epochStart, partition.logStartOffset), window != nil
+    else { return }
+    epochStart = own.startOffset
+    let request = StateRequest(key, .read(epoch, nil, KnownEpochs(of: partition)))
+    parts.calls.call(request, while: { self.isCurrent }) { _ in }
+  }
+
   // MARK: the end of a turn
 
   func schedule() {
@@ -155,6 +169,7 @@ final class HostedWindow {
       partition.watch(self)
     }
     prepare()
+    storeMovedEpoch()
     window?.expire(at: data.turnBegan)
     writeLetters()
     write()

@@ -31,8 +31,7 @@ struct StateLoader {
     call(.summarize, done) { summary in
       guard summary.knownEpoch <= partition.leaderEpoch else { return done(.failure(.fencedLeaderEpoch)) }
       let log = LogComparison(of: summary, end: endOfRecords(knownTo: summary))
-      let epochs = KnownEpochs(partition.log.epochs.entries.map { ($0.epoch, $0.startOffset) })
-      call(.read(partition.leaderEpoch, log, epochs), done) { state in
+      call(.read(partition.leaderEpoch, log, KnownEpochs(of: partition)), done) { state in
         if state.stateEpoch != summary.stateEpoch { warnOfLostRecords(start: state.start) }
         if state.start >= .zero { done(.success(state)) } else { chooseStart(of: state, done) }
       }
@@ -86,4 +85,8 @@ struct StateLoader {
       begin(at: offset >= .zero ? offset : end)
     }
   }
+}
+
+extension KnownEpochs {
+  init(of partition: HostedPartition) { self.init(partition.log.epochs.entries.map { ($0.epoch, $0.startOffset) }) }
 }

@@ -23,10 +23,10 @@ package final class NodeCluster {
   /// Called when a node has ended, after a failure or a clean shutdown.
   package var nodeEnded: ((_ index: Int, NodeEnd) -> Void)?
   /// For the nodes that start from now on.
-  var bucket: SimulatedBucket?
+  package var bucket: SimulatedBucket?
   let client: SimulatedProcess
   /// What the settings of single nodes have in addition, and the nodes whose settings lack the bucket.
-  var ownSettings: [Int: [String]] = [:]
+  package var ownSettings: [Int: [String]] = [:]
   var nodesWithoutBucket: Set<Int> = []
   let id: String
   let clientHost: String
