@@ -20,7 +20,9 @@ package struct ShareStates: Equatable, Sendable {
     }
   }
 
-  private static func heldBytes(_ state: ShareState?) -> Int { state.map { 200 + 24 * $0.ranges.count + $0.epochs.bytes } ?? 0 }
+  private static func heldBytes(_ state: ShareState?) -> Int {
+    state.map { 200 + 24 * $0.ranges.count + $0.epochs.bytes } ?? 0
+  }
 
   /// Applies a stored record, and returns its key. Nil for a record of an unknown type.
   @discardableResult

@@ -148,7 +148,8 @@ final class HostedWindow {
     else { return }
     epochStart = own.startOffset
     let request = StateRequest(key, .read(epoch, nil, KnownEpochs(of: partition)))
-    parts.calls.call(request, while: { self.isCurrent }) { _ in }
+    let isWanted = { self.isCurrent }
+    parts.calls.call(request, while: isWanted) { _ in }
   }
 
   // MARK: the end of a turn

@@ -131,7 +131,8 @@ extension ReadShareGroupStateRequest: StateMessage {
     topics.flatMap { topic in
       topic.partitions.map { row in
         let logs: [LogComparison] = row.unknownTags[LogComparison.tag]
-        let action = StateRequest.Action.read(LeaderEpoch(row.leaderEpoch), logs.first, KnownEpochs(in: row.unknownTags))
+        let action = StateRequest.Action.read(
+          LeaderEpoch(row.leaderEpoch), logs.first, KnownEpochs(in: row.unknownTags))
         return StateRequest(groupId, topic.topicId, row.partition, action)
       }
     }
