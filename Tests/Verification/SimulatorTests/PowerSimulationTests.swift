@@ -2,7 +2,7 @@ import Simulator
 import Testing
 
 private let batch = SimulationBatch<PowerSimulation>(
-  variable: "POWER_SEED", test: "syncedRecordsSurviveEveryPowerCut", seeds: 6,
+  variable: "POWER_SEED", test: "syncedRecordsSurviveEveryPowerCut", seeds: 16,
   reaches: [
     "power.lossesOfAll", "power.trialsDuringCheckpoints", "power.interruptedReplays", "power.replaysThatRestored",
   ])
