@@ -18,11 +18,11 @@ package struct KnownEpochs: Equatable, Sendable {
     }
   }
 
-  /// The oldest comes first, and the leader's own last.
+  /// The oldest comes first. Later epochs are missing after a reset, in a mirror, and if Apache Kafka has led since.
   private var entries: [Entry] = []
 
   private static let tag: UInt32 = 10_001
-  private static let most = 32
+  private static let most = 100
 
   package init() {}
 
@@ -45,9 +45,6 @@ package struct KnownEpochs: Equatable, Sendable {
   /// Estimated size in memory or in a message. Bytes.
   package var bytes: Int { 16 * entries.count }
 
-  /// Whether they reach up to this leader's epoch. Those of a mirror do not, nor those that Apache Kafka has left.
-  func belong(to leader: LeaderEpoch) -> Bool { entries.last?.epoch == leader.rawValue }
-
   /// Takes one step towards the offset from which another log has other records. The first question is about the
   /// state's ``StateAnswer/knownEpoch``.
   ///
@@ -56,8 +53,10 @@ package struct KnownEpochs: Equatable, Sendable {
   ///   - end: where that epoch ends there.
   /// - Returns: an offset from which the logs differ. If they may also differ before it, the epoch to ask for next.
   package func compare(with found: LeaderEpoch, endingAt end: Offset) -> (end: Offset, next: LeaderEpoch?) {
-    let later = entries.first { $0.epoch > found.rawValue }
+    guard let later = entries.first(where: { $0.epoch > found.rawValue }) else { return (end, nil) }
     let closest = entries.last { $0.epoch <= found.rawValue }.map { LeaderEpoch($0.epoch) }
-    return (min(end, later.map { Offset($0.start) } ?? end), closest == found ? nil : closest)
+    // The logs may differ anywhere in the epochs that were left out.
+    if closest == nil, entries.count == Self.most { return (.zero, nil) }
+    return (min(end, Offset(later.start)), closest == found ? nil : closest)
   }
 }

@@ -45,7 +45,7 @@ package struct StateAnswer: Sendable {
     start = state.start
     finishedCount = state.finishedCount
     ranges = state.ranges
-    if state.epochs.belong(to: state.leaderEpoch) { epochs = state.epochs }
+    epochs = state.epochs
   }
 
   /// The partition's epoch in which the state was last read or reset. It knows nothing of the records of later epochs.
@@ -60,6 +60,17 @@ package struct StateAnswer: Sendable {
   }
 }
 
+/// What the cluster's metadata says about a state's partition.
+package struct PartitionFacts {
+  let leaderEpoch: LeaderEpoch
+  let isMirror: Bool
+
+  package init(leaderEpoch: LeaderEpoch = .none, isMirror: Bool = false) {
+    self.leaderEpoch = leaderEpoch
+    self.isMirror = isMirror
+  }
+}
+
 extension StateRequest {
   enum Decision {
     case answer(StateAnswer)
@@ -68,12 +79,12 @@ extension StateRequest {
     case update(ShareState, changed: [StoredRange])
   }
 
-  /// What the request does to the stored state. `present` is the partition's leader epoch.
-  func decide(_ stored: ShareState?, in present: @autoclosure () -> LeaderEpoch = .none) -> Decision {
+  /// What the request does to the stored state.
+  func decide(_ stored: ShareState?, in partition: @autoclosure () -> PartitionFacts) -> Decision {
     switch action {
     case .summarize: .answer(stored.map(StateAnswer.init) ?? StateAnswer())
     case .delete: stored == nil ? .answer(StateAnswer()) : .replace(nil)
-    case .initialize(let stateEpoch, let start): Self.initialize(stored, stateEpoch, start, in: present())
+    case .initialize(let stateEpoch, let start): Self.initialize(stored, stateEpoch, start, in: partition())
     case .read(let leaderEpoch, let log, let epochs):
       stored.map { Self.read($0, leaderEpoch, log, epochs) } ?? .answer(StateAnswer(StateAnswer.missing))
     case .write(let stateEpoch, let leaderEpoch, let start, let ranges):
@@ -82,7 +93,7 @@ extension StateRequest {
   }
 
   private static func initialize(
-    _ stored: ShareState?, _ stateEpoch: Int32, _ start: Offset, in present: LeaderEpoch
+    _ stored: ShareState?, _ stateEpoch: Int32, _ start: Offset, in partition: PartitionFacts
   ) -> Decision {
     let epoch = stateEpoch < 0 ? (stored?.stateEpoch ?? -1).adding(clamping: 1) : stateEpoch
     if let stored, epoch <= stored.stateEpoch, !flaw("a repeated initialization undoes progress") {
@@ -93,7 +104,9 @@ extension StateRequest {
     var state = ShareState(stateEpoch: epoch, start: start)
     state.snapshotEpoch = stored?.snapshotEpoch ?? -1
     // An unclean election may take the records below the start, before any leader has read the state.
-    if start > .zero { state.leaderEpoch = present.resetMark }
+    if start > .zero { state.leaderEpoch = partition.leaderEpoch.resetMark }
+    // A mirror's new start speaks of its source's log, which may have replaced the one that the state knew.
+    if let stored, !partition.isMirror { state.epochs = stored.epochs }
     return .replace(state)
   }
 
@@ -106,7 +119,7 @@ extension StateRequest {
     state.leaderEpoch = leaderEpoch
     state.epochs = epochs
     if leaderEpoch == stored.leaderEpoch {
-      let areNew = epochs != stored.epochs && epochs.belong(to: leaderEpoch)
+      let areNew = epochs != stored.epochs && epochs != KnownEpochs()
       return areNew ? .replace(state) : .answer(StateAnswer(stored))
     }
     guard log?.fits(stored) != false else { return .answer(StateAnswer(.fencedStateEpoch)) }

@@ -31,8 +31,8 @@ package struct StateShard: Sendable {
   package private(set) var servingEpoch: LeaderEpoch?
   /// Whether the cluster has a partition. It is only called on the shard's loop.
   private let exists: @Sendable (TopicIDPartition) -> Bool
-  /// A partition's leader epoch, also only on that loop.
-  private let leaderEpoch: @Sendable (TopicIDPartition) -> LeaderEpoch
+  /// It is also only called on that loop.
+  private let facts: @Sendable (TopicIDPartition) -> PartitionFacts
   private let pruneInterval: TimeSpan
   private var isUnloaded = false
   private var appends: [UInt64: Append] = [:]
@@ -51,11 +51,11 @@ package struct StateShard: Sendable {
   private static let batchBytes = 32 << 10
 
   package init(
-    pruneInterval: TimeSpan, leaderEpoch: (@Sendable (TopicIDPartition) -> LeaderEpoch)? = nil,
+    pruneInterval: TimeSpan, facts: (@Sendable (TopicIDPartition) -> PartitionFacts)? = nil,
     exists: @escaping @Sendable (TopicIDPartition) -> Bool
   ) {
     self.pruneInterval = pruneInterval
-    self.leaderEpoch = leaderEpoch ?? { _ in .none }
+    self.facts = facts ?? { _ in PartitionFacts() }
     self.exists = exists
   }
 
@@ -71,7 +71,7 @@ package struct StateShard: Sendable {
     let waiting = appends.values.compactMap(\.request) + [rewrite?.request].compactMap(\.self)
     effects += waiting.sorted().map { .reply(token: $0, StateAnswer(.notCoordinator)) }
     let last = lastAppend
-    self = StateShard(pruneInterval: pruneInterval, leaderEpoch: leaderEpoch, exists: exists)
+    self = StateShard(pruneInterval: pruneInterval, facts: facts, exists: exists)
     lastAppend = last
     isUnloaded = !isLoading
   }
@@ -111,7 +111,7 @@ package struct StateShard: Sendable {
       return effects.append(.reply(token: token, StateAnswer(.unknownTopicOrPartition)))
     default: break
     }
-    switch request.decide(states[key], in: leaderEpoch(key.partition)) {
+    switch request.decide(states[key], in: facts(key.partition)) {
     case .answer(let answer): effects.append(.reply(token: token, answer))
     case .update(let state, let changed) where rewrite?.owed.contains(key) != true:
       append([state.update(of: key, changed: changed)], Append(changes: [(key, state)], request: token), into: &effects)

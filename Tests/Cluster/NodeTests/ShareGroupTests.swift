@@ -224,7 +224,7 @@ import Wire
     sessionEpoch = 0
   }
 
-  @Test func recordsThatComeBackAtFinishedOffsetsAreJobs() throws {
+  @Test(arguments: [false, true]) func recordsThatComeBackAtFinishedOffsetsAreJobs(isReset: Bool) throws {
     try fetchThreeRecordsOfWhichAReplicaLacksTwo()
     #expect(say(.accept, 0...0) == ErrorCode.none)
 
@@ -236,6 +236,7 @@ import Wire
       #expect(try #require(try position()) == (start: 1, lag: 2))
       #expect(fetch() == [1, 2])
       #expect(say(.accept, 1...2) == ErrorCode.none)
+      if isReset { try reset(to: 2) }
     }
   }
 

@@ -90,14 +90,30 @@ import Testing
     write(start: 8, leader: 2)
     #expect(ask(.summarize)?.epochs == epochs)
     #expect(try replay() == shard.states)
-    // A mirror's log lacks its leader's epoch, and later gets others.
-    ask(.read(LeaderEpoch(3), nil, epochs))
-    #expect(ask(.summarize)?.epochs == KnownEpochs())
+  }
+
+  @Test(arguments: [false, true]) func aResetKeepsTheEpochsExceptInAMirror(isMirror: Bool) {
+    shard = StateShard(
+      pruneInterval: .seconds(60), facts: { _ in PartitionFacts(isMirror: isMirror) }, exists: { _ in true })
+    var effects: [StateShard.Effect] = []
+    shard.loaded(in: .zero, at: .zero, into: &effects)
+    let epochs = KnownEpochs([(LeaderEpoch(2), Offset(5))])
+    ask(.initialize(stateEpoch: 0, start: .zero))
+    ask(.read(LeaderEpoch(2), nil, epochs))
+    ask(.initialize(stateEpoch: 1, start: Offset(7)))
+    #expect(ask(.summarize)?.epochs == (isMirror ? KnownEpochs() : epochs))
+  }
+
+  @Test func aLogThatLacksAllEpochsOfAShortenedListHasNothingFinished() {
+    let epochs = KnownEpochs((0...200).map { (LeaderEpoch(Int32($0)), Offset(Int64(10 * $0))) })
+    #expect(epochs.compare(with: LeaderEpoch(150), endingAt: Offset(1505)) == (Offset(1505), nil))
+    #expect(epochs.compare(with: LeaderEpoch(3), endingAt: Offset(50)) == (.zero, nil))
   }
 
   @Test func aComparisonGoesBackToTheLastCommonEpoch() {
     let epochs = KnownEpochs([(LeaderEpoch(0), .zero), (LeaderEpoch(2), Offset(5)), (LeaderEpoch(4), Offset(9))])
     #expect(epochs.compare(with: LeaderEpoch(4), endingAt: Offset(12)) == (Offset(12), nil))
+    #expect(epochs.compare(with: LeaderEpoch(6), endingAt: Offset(12)) == (Offset(12), nil))
     #expect(epochs.compare(with: LeaderEpoch(3), endingAt: Offset(12)) == (Offset(9), LeaderEpoch(2)))
     #expect(epochs.compare(with: LeaderEpoch(0), endingAt: Offset(7)) == (Offset(5), nil))
     #expect(epochs.compare(with: LeaderEpoch(0), endingAt: Offset(3)) == (Offset(3), nil))

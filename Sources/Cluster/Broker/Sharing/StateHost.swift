@@ -29,10 +29,13 @@ final class StateHost {
     // Shards run only on the data loop.
     nonisolated(unsafe) let cluster = data.cluster
     let interval = cluster.file.span(.shareStateTopicPruneIntervalMs)
+    let facts: @Sendable (TopicIDPartition) -> PartitionFacts = { id in
+      let mark = cluster.topic(id.topic).flatMap { cluster.image.mark(ofTopic: $0.name) }
+      return PartitionFacts(
+        leaderEpoch: cluster.partition(id)?.leaderEpoch ?? .none, isMirror: mark?.role == .following)
+    }
     coordinator = Coordinator(data, of: "share state") { _ in
-      StateShard(
-        pruneInterval: interval, leaderEpoch: { cluster.partition($0)?.leaderEpoch ?? .none },
-        exists: { cluster.partition($0) != nil })
+      StateShard(pruneInterval: interval, facts: facts) { cluster.partition($0) != nil }
     }
     coordinator.announced = { [weak self] shard, _ in self?.data.atEndOfTurn { self?.rewrite(shard) } }
     partitions.observe(InternalTopics.shareStates, with: coordinator)

@@ -58,7 +58,7 @@ struct StateLoader {
     while let asked = next, let found = log.epochs.endOffset(for: asked, logEndOffset: end) {
       (end, next) = summary.epochs.compare(with: found.epoch, endingAt: min(end, found.offset))
     }
-    return end
+    return max(end, log.logStartOffset)
   }
 
   private func warnOfLostRecords(start: Offset) {
