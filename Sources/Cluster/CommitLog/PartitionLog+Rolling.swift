@@ -43,7 +43,7 @@ extension PartitionLog {
     return (0..<Self.longestWaitForFlush).contains(now.subtracting(clamping: since))
   }
 
-  /// Ends a segment whose flush is done. No further record may come, and compaction and tiers take only ended segments.
+  /// Ends a segment that has waited for a flush. The next record may never come, and compaction needs ended segments.
   func rollIfAwaited() throws(LogError) {
     guard let since = awaitsFlushSince, !isDirectoryDirty, !hasFailed, !fileSystem.isShortOfFiles else { return }
     try roll(at: logEndOffset, now: since)

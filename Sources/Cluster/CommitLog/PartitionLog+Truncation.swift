@@ -109,7 +109,7 @@ extension PartitionLog {
       }
       try removeOffloadMark()
       if logEndOffset > .zero, offset > logEndOffset {
-        // Before the new segment, an old one would bring back producers and open transactions that are outdated.
+        // Otherwise a power failure could keep an old segment before the new one, with outdated producers.
         let path = directory
         try io { () throws(FileError) in try fileSystem.syncDirectory(path) }
       }

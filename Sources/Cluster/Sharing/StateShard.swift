@@ -31,7 +31,7 @@ package struct StateShard: Sendable {
   package private(set) var servingEpoch: LeaderEpoch?
   /// Whether the cluster has a partition. It is only called on the shard's loop.
   private let exists: @Sendable (TopicIDPartition) -> Bool
-  /// It is also only called on that loop.
+  /// Looks a partition up in the metadata, also only on that loop.
   private let facts: @Sendable (TopicIDPartition) -> PartitionFacts
   private let pruneInterval: TimeSpan
   private var isUnloaded = false
