@@ -105,7 +105,6 @@ let formats: [Target] = part(
   [
     library("WireFormat", ["Primitives"]),
     library("Wire", ["Primitives", "WireFormat"]),
-    library("WireQuestions", ["Primitives", "Wire"]),
     library("Records", ["Primitives", "CCRC32C", "CZlib", "CLZ4", "CZstd", "CSnappy"]),
     library("Settings", ["Primitives"]),
     library("Patterns", ["CRE2"]),
@@ -113,52 +112,94 @@ let formats: [Target] = part(
     library("Security", ["Primitives", "Signatures", "Wire"], settings: testable),
   ])
 
-/// A node: pure cores that decide, logs that store, and the shells that connect them.
-let cluster: [Target] = part(
-  "Sources/Cluster",
+/// KRaft, the controller and the cluster metadata.
+let controlPlane: [Target] = part(
+  "Sources/Cluster/ControlPlane",
   [
-    library("Metadata", ["Primitives", "Wire", "Settings", "Security"], settings: testable),
-    library("Histories", ["Primitives", "Records", "Settings"]),
     library("Consensus", ["Primitives"]),
-    library("Controller", ["Primitives", "Wire", "Settings", "Security", "Metadata", "Histories"], settings: testable),
-    library("Replication", ["Primitives"]),
-    library("Groups", ["Primitives", "Wire", "Settings"], settings: testable),
-    library("Sharing", ["Primitives", "Wire", "Settings"], settings: testable),
-    library("Transactions", ["Primitives", "Wire", "Settings"], settings: testable),
-    library("Mirroring", ["Primitives", "Wire", "Records", "Settings", "Security", "Histories"]),
-    library("Redundancy", ["Primitives", "Wire", "WireQuestions", "Settings"]),
-    library("CommitLog", ["Primitives", "Machine", "Records", "Settings"]),
-    library("Tiering", ["Primitives", "Machine", "Records", "CommitLog", "Histories"], settings: testable),
-    library("Journaling", ["Primitives", "Machine", "Records", "Metadata", "CommitLog"], settings: testable),
-    library(
-      "LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog", "Journaling"], settings: testable),
-    library("Peers", ["Primitives", "Machine", "Wire", "Security", "WebTokens", "Secrets"], settings: testable),
     library(
       "Quorum",
       [
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
         "Consensus", "Controller", "Peers",
       ], settings: testable),
+    library("Controller", ["Primitives", "Wire", "Settings", "Security", "Metadata", "Histories"], settings: testable),
+    library("Metadata", ["Primitives", "Wire", "Settings", "Security"], settings: testable),
+    library("Redundancy", ["Primitives", "Wire", "Settings"]),
+  ])
+
+/// Partition logs and the write-ahead journal.
+let storage: [Target] = part(
+  "Sources/Cluster/Storage",
+  [
+    library("CommitLog", ["Primitives", "Machine", "Records", "Settings"]),
+    library(
+      "LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog", "Journaling"], settings: testable),
+    library("Journaling", ["Primitives", "Machine", "Records", "Metadata", "CommitLog"], settings: testable),
+  ])
+
+/// Partition leaders, followers and the connections between brokers.
+let dataPlane: [Target] = part(
+  "Sources/Cluster/DataPlane",
+  [
     library(
       "Partitions",
       [
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Metadata", "CommitLog", "LogStore",
         "Journaling", "Replication", "Peers", "Tiering", "Histories",
       ], settings: testable),
+    library("Replication", ["Primitives"]),
+    library("Peers", ["Primitives", "Machine", "Wire", "Security", "WebTokens", "Secrets"], settings: testable),
+  ])
+
+/// Consumer groups, transactions and share groups.
+let coordinators: [Target] = part(
+  "Sources/Cluster/Coordinators",
+  [
     library(
       "Coordination", ["Primitives", "Machine", "Records", "CommitLog", "Partitions"], settings: testable),
+    library("Groups", ["Primitives", "Wire", "Settings"], settings: testable),
+    library("Transactions", ["Primitives", "Wire", "Settings"], settings: testable),
+    library("Sharing", ["Primitives", "Wire", "Settings"], settings: testable),
+  ])
+
+/// Tiered storage, backup and restore.
+let remoteStorage: [Target] = part(
+  "Sources/Cluster/RemoteStorage",
+  [
+    library("Tiering", ["Primitives", "Machine", "Records", "CommitLog", "Histories"], settings: testable),
+    library("Histories", ["Primitives", "Records", "Settings"]),
+    library(
+      "BackupRounds",
+      [
+        "Primitives", "Machine", "Wire", "Records", "Settings", "Metadata", "CommitLog", "Quorum",
+        "Partitions", "Histories", "Tiering",
+      ]),
+    library(
+      "Backup",
+      [
+        "Primitives", "Machine", "JSON", "Wire", "Records", "Settings", "Metadata", "CommitLog", "Consensus", "Quorum",
+        "Histories", "Tiering", "BackupRounds", "Broker", "Sharing",
+      ], settings: testable),
+  ])
+
+/// Replication between clusters.
+let mirrors: [Target] = part(
+  "Sources/Cluster/Mirrors",
+  [
+    library("Mirroring", ["Primitives", "Wire", "Records", "Settings", "Security", "Histories"]),
     library(
       "MirrorLinks",
       [
         "Primitives", "Machine", "Wire", "Records", "Settings", "Security", "WebTokens", "Metadata", "CommitLog",
-        "Controller", "Groups", "Peers", "Partitions", "Mirroring", "WireQuestions",
+        "Controller", "Groups", "Peers", "Partitions", "Mirroring",
       ]),
-    library(
-      "BackupRounds",
-      [
-        "Primitives", "Machine", "Wire", "WireQuestions", "Records", "Settings", "Metadata", "CommitLog", "Quorum",
-        "Partitions", "Histories", "Tiering",
-      ]),
+  ])
+
+/// The request handlers and the process around them.
+let server: [Target] = part(
+  "Sources/Cluster/Server",
+  [
     library(
       "Broker",
       [
@@ -166,13 +207,7 @@ let cluster: [Target] = part(
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
         "LogStore", "Consensus", "Controller", "Groups", "Transactions", "Peers", "Quorum", "Partitions", "Histories",
         "Coordination", "Patterns", "ProcessResources", "Signatures", "Mirroring", "Tiering", "JSON", "WebTokens",
-        "Secrets", "Redundancy", "Sharing", "WireQuestions",
-      ], settings: testable),
-    library(
-      "Backup",
-      [
-        "Primitives", "Machine", "JSON", "Wire", "Records", "Settings", "Metadata", "CommitLog", "Consensus", "Quorum",
-        "Histories", "Tiering", "BackupRounds", "Broker", "Sharing",
+        "Secrets", "Redundancy", "Sharing",
       ], settings: testable),
     library(
       "BrokerProcess",
@@ -183,6 +218,8 @@ let cluster: [Target] = part(
       ], settings: testable),
   ])
 
+let cluster: [Target] = [controlPlane, storage, dataPlane, coordinators, remoteStorage, mirrors, server].flatMap { $0 }
+
 /// The libraries for other Swift programs, and the questions that our own commands ask a cluster.
 let client: [Target] = part(
   "Sources/Client",
@@ -191,13 +228,13 @@ let client: [Target] = part(
       "KafkaClient",
       [
         "Primitives", "Wire", "Records", "TLS", "Security", "Settings", "WebTokens", "IdentityProviders", "CRDKafka",
-        "Secrets", "WireQuestions",
+        "Secrets",
       ]),
     library(
-      "ClusterQueries", ["Primitives", "Wire", "WireQuestions", "Records", "Settings", "Security"], settings: testable),
+      "ClusterQueries", ["Primitives", "Wire", "Records", "Settings", "Security"], settings: testable),
     library(
       "ClusterConnection",
-      ["ClusterQueries", "KafkaClient", "Primitives", "Wire", "WireQuestions", "Settings", "Libc"]),
+      ["ClusterQueries", "KafkaClient", "Primitives", "Wire", "Settings", "Libc"]),
     library("KafkaTestCluster", ["Broker", "EventLoop", "Machine", "PosixFiles", "Primitives", "ProcessResources"]),
   ])
 
@@ -220,17 +257,20 @@ let platform: [Target] = part(
         "Signatures",
       ]),
     library("Importer", ["Libc", "Database", "ICU", "Social", "JSON", "Primitives"], settings: testable),
-    library("Erasure", ["Sinks", "SQLiteResults", "Database", "Social", "Language", "JSON", "Primitives"]),
+    library(
+      "Erasure",
+      [
+        "Sinks", "SQLiteResults", "Database", "Social", "Language", "JSON", "Primitives", "ClusterQueries", "Settings",
+        "Records", "Wire",
+      ]),
     library(
       "BrokerLogs",
       ["Erasure", "Sinks", "Database", "Social", "KafkaClient", "ClusterConnection", "Records", "JSON", "Primitives"]),
     library(
-      "ClusterErasure", ["Erasure", "ClusterQueries", "Sinks", "Social", "Settings", "Records", "Wire", "Primitives"]),
-    library(
       "Eraser",
       [
         "Erasure", "BrokerLogs", "Consumers", "Importer", "Results", "SQLiteResults", "PostgresResults", "Sinks",
-        "Social", "ClusterErasure", "ClusterQueries", "ClusterConnection",
+        "Social", "ClusterQueries", "ClusterConnection",
         "KafkaClient", "Records", "Wire", "CommandLineTool", "Primitives",
       ]),
     library(
@@ -260,7 +300,7 @@ let operations: [Target] = part(
       "Monitor",
       [
         "Primitives", "JSON", "Wire", "Records", "KafkaClient", "CommandLineTool", "BrokerMetrics", "Signatures",
-        "WebClient", "Redundancy", "WireQuestions", "ClusterConnection",
+        "WebClient", "Redundancy", "ClusterConnection",
       ],
       settings: testable),
     library(
@@ -304,10 +344,10 @@ let verification: [Target] = part(
     library(
       "Simulator",
       [
-        "ClusterQueries", "ClusterErasure", "Erasure", "Sinks", "Social", "Backup",
+        "ClusterQueries", "Erasure", "Sinks", "Social", "Backup",
         "Primitives", "Machine", "SimulatedMachine", "Wire", "Records", "CommitLog", "Consensus", "Controller",
         "Metadata", "Groups", "Peers", "Checker", "Broker", "Settings", "Security", "Takeover", "Redundancy", "Tiering",
-        "LogStore", "Sharing", "WireQuestions",
+        "LogStore", "Sharing",
       ]),
     library(
       "ConsumerSimulator",
@@ -350,7 +390,7 @@ let programs: [Target] = part(
     .executableTarget(
       name: "streamsocial",
       dependencies: [
-        "BrokerProcess", "WebClient", "CRelease", "Eraser", "Erasure", "ClusterErasure", "ClusterQueries",
+        "BrokerProcess", "WebClient", "CRelease", "Eraser", "Erasure", "ClusterQueries",
         "ClusterConnection", "PostgresResults", "Results",
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
         "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",

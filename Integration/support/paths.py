@@ -10,3 +10,10 @@ RELEASE = ROOT / (".build/shipped/release" if IS_SHIPPED else ".build/release")
 PROGRAM = RELEASE / "streamsocial"
 BROKER = RELEASE / "streamsocial-broker"
 PLATFORM = RELEASE / "streamsocial-platform"
+
+
+def module_folders() -> list[pathlib.Path]:
+    """The folder of each module. The cluster's modules are grouped one level deeper."""
+    sources = ROOT / "Sources"
+    others = [folder for folder in sources.glob("*/*") if folder.parent.name != "Cluster"]
+    return sorted([*others, *sources.glob("Cluster/*/*")])

@@ -5,7 +5,7 @@ import subprocess
 
 import pytest
 
-from support.paths import RELEASE, ROOT
+from support.paths import RELEASE, ROOT, module_folders
 
 
 def flaws_in(modules):
@@ -26,7 +26,7 @@ def test_no_planted_flaw_is_shipped(program, message):
     messages can be found in it. (A module without optimisation has the names, but nothing uses them.)"""
     is_quick = b".quick" in subprocess.check_output([RELEASE / program, "--version"])
     listed = (ROOT / "Package.swift").read_text().partition("let optimized = ")[2].partition("])")[0]
-    modules = list((ROOT / "Sources").glob("*/*"))
+    modules = module_folders()
     not_optimized = [folder for folder in modules if is_quick and f'"{folder.name}"' not in listed]
     names = flaws_in(modules) - flaws_in(not_optimized)
     assert len(names) > 10

@@ -5,9 +5,9 @@ import json
 import os
 import re
 
-from support.paths import ROOT
+from support.paths import ROOT, module_folders
 
-MODULES = {folder.name: folder for folder in sorted((ROOT / "Sources").glob("*/*")) if any(folder.rglob("*.swift"))}
+MODULES = {folder.name: folder for folder in module_folders() if any(folder.rglob("*.swift"))}
 
 
 def compare(name, expected):
@@ -38,7 +38,7 @@ def below(module):
 
 
 def picture(part):
-    members = {name for name, folder in MODULES.items() if folder.parent.name == part}
+    members = {name for name, folder in MODULES.items() if folder.is_relative_to(ROOT / "Sources" / part)}
     text = f"\n## {part}\n\n```mermaid\ngraph TD\n"
     for name in sorted(members):
         used = below(name) & members

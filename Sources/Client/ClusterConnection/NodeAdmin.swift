@@ -2,7 +2,6 @@ import KafkaClient
 import Primitives
 import Settings
 import Wire
-import WireQuestions
 
 /// Administration of a cluster's nodes, voters and balancer. Apart from the voters, only our own controllers offer it.
 ///

@@ -2,7 +2,6 @@ import Primitives
 import Security
 import Settings
 import Wire
-import WireQuestions
 
 /// Whose settings are meant.
 package enum SettingsOwner: Sendable {

@@ -1,6 +1,5 @@
 import Primitives
 import Wire
-import WireQuestions
 
 /// The way to ask one cluster: `access.logs.ends(of: partitions)`. It finds the right brokers for each request.
 ///

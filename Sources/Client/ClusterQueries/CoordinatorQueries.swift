@@ -1,6 +1,5 @@
 import Primitives
 import Wire
-import WireQuestions
 
 /// A group as its coordinator knows it.
 package struct GroupFacts {

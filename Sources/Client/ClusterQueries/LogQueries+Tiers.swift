@@ -1,6 +1,5 @@
 import Primitives
 import Wire
-import WireQuestions
 
 extension LogQueries {
   /// The replicas of the topics in the metadata whose oldest records are only in a bucket. Every replica must answer.

@@ -1,7 +1,6 @@
 import Primitives
 import Records
 import Wire
-import WireQuestions
 
 /// Asks the leaders of a cluster about their logs.
 package struct LogQueries {

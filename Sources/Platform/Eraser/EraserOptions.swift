@@ -1,4 +1,3 @@
-import ClusterErasure
 import CommandLineTool
 import Erasure
 import KafkaClient

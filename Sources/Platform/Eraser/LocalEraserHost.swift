@@ -1,6 +1,5 @@
 import BrokerLogs
 import ClusterConnection
-import ClusterErasure
 import ClusterQueries
 import Erasure
 import KafkaClient

@@ -10,9 +10,9 @@ struct SourceText {
 
   struct MissingModule: Error { var name: String }
 
-  /// The folder of a target, such as `Sources/Cluster/Broker`. Throws if there is none, so no rule passes unchecked.
+  /// The folder of a target, such as `Sources/Base/JSON`. Throws if there is none, so no rule passes unchecked.
   static func folder(of module: String) throws -> String {
-    for top in ["Sources", "Tests"] {
+    for top in ["Sources", "Sources/Cluster", "Tests"] {
       for part in try FileManager.default.contentsOfDirectory(atPath: projectFile(top).path)
       where FileManager.default.fileExists(atPath: projectFile("\(top)/\(part)/\(module)").path) {
         return "\(top)/\(part)/\(module)"

@@ -11,7 +11,7 @@ private let cores: Set<String> = [
 private let formats: Set<String> = [
   "Primitives", "WireFormat", "Wire", "Settings", "Patterns", "Signatures", "Security", "Records", "CommitLog",
   "Machine",
-  "Metadata", "JSON", "WebTokens", "Histories", "WireQuestions",
+  "Metadata", "JSON", "WebTokens", "Histories",
 ]
 /// The other modules of a broker.
 private let broker: Set<String> = [
@@ -21,7 +21,7 @@ private let broker: Set<String> = [
 private let composition: Set<String> = [
   "Backup", "BackupRounds",
   "LogStore", "Peers", "Quorum", "Partitions", "Coordination", "Broker", "SimulatedMachine", "Simulator", "Takeover",
-  "MirrorLinks", "ClusterQueries", "ClusterErasure", "Journaling",
+  "MirrorLinks", "ClusterQueries", "Erasure/Cluster", "Journaling",
 ]
 private let system: Set<String> = ["Libc", "Glibc", "Darwin", "MachO", "Synchronization"]
 private let foundation: Set<String> = ["Foundation", "FoundationEssentials"]
@@ -92,11 +92,11 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
   }
 }
 
-/// Shipped code builds these requests only in `WireQuestions`.
+/// Shipped code builds these requests only in `Wire/Requests`.
 @Test func sharedQuestionsAreBuiltOnce() throws {
   let requests = ["DescribeConfigs", "Metadata", "DescribeQuorum", "ListPartitionReassignments", "DescribeProducers"]
   for module in try table().modules where module.kind == .library || module.kind == .executable {
-    guard !["WireQuestions", "Simulator"].contains(module.name) else { continue }
+    guard !["Wire", "Simulator"].contains(module.name) else { continue }
     for file in try SourceText.files(of: module.name) where file.path.hasPrefix("Sources/") {
       let code = file.code
       for name in requests where code.contains("\(name)Request()") {
@@ -190,7 +190,7 @@ private let reached = [
   fields.insert("rawValue")
   #expect(fields.count > 50)
   // Java's hash of a text wraps around on purpose.
-  for file in files where file.path != "Sources/Cluster/Groups/CoordinatorPartition.swift" {
+  for file in files where file.path != "Sources/Cluster/Coordinators/Groups/CoordinatorPartition.swift" {
     for line in plainArithmetic(file.code, fields) {
       Issue.record("\(file.path):\(line) computes with a number from outside; use adding(clamping:) or its like")
     }
@@ -255,7 +255,7 @@ private func unseeded(_ file: SourceText) -> [Int] {
 @Test func everyPlantedFlawIsLookedFor() throws {
   func names(after opening: String, in module: String) throws -> Set<String> {
     var names: Set<String> = []
-    for file in try SourceText.files(of: module) {
+    for file in try SourceText.files(of: module) where module != "Erasure" || !file.path.contains("/Cluster/") {
       for rest in SourceText.withoutComments(file.text).components(separatedBy: opening).dropFirst() {
         let argument: Substring = rest.drop { $0.isWhitespace }
         guard argument.first == "\"" else { continue }
@@ -265,7 +265,7 @@ private func unseeded(_ file: SourceText) -> [Int] {
     }
     return names
   }
-  let cluster = reached + ["Takeover", "ClusterQueries", "ClusterErasure", "Redundancy"]
+  let cluster = reached + ["Takeover", "ClusterQueries", "Erasure/Cluster", "Redundancy"]
   let platform = ["Social", "Sinks", "SQLiteResults", "PostgresResults", "Visibility", "Feeds", "Erasure"]
   for (modules, simulator) in [(cluster, "Simulator"), (platform, "ConsumerSimulator")] {
     let planted = try modules.reduce(into: Set<String>()) { all, module in

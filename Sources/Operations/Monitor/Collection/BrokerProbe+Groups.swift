@@ -1,7 +1,6 @@
 import KafkaClient
 import Primitives
 import Wire
-import WireQuestions
 
 extension BrokerProbe {
   /// The largest number of groups to follow for each broker.

@@ -1,6 +1,5 @@
 import KafkaClient
 import Wire
-import WireQuestions
 
 extension BrokerProbe {
   /// What the monitor asks one broker in a round.

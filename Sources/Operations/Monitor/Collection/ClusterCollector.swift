@@ -1,6 +1,5 @@
 import KafkaClient
 import Wire
-import WireQuestions
 
 /// Collects everything that the model needs, once in each round. It asks one broker for metadata. Then it asks all
 /// brokers in parallel for information that only they have: end offsets of partitions that they lead, and groups that

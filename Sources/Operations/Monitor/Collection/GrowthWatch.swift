@@ -1,6 +1,5 @@
 import KafkaClient
 import Wire
-import WireQuestions
 
 /// Follows the nodes and the moves. It asks the controller for its reassignments and its `ClusterReport`, which costs the
 /// controller a pass over all partitions. So it asks at once only when the nodes change.

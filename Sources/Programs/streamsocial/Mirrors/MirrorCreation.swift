@@ -1,7 +1,7 @@
 import ClusterConnection
-import ClusterErasure
 import ClusterHost
 import CommandLineTool
+import Erasure
 import JSON
 import KafkaClient
 import Mirroring

@@ -1,4 +1,3 @@
-import ClusterErasure
 import ClusterQueries
 import CommitLog
 import Erasure

@@ -1,4 +1,3 @@
-import ClusterErasure
 import ClusterQueries
 import Erasure
 import Primitives

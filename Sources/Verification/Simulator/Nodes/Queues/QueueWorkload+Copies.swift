@@ -2,7 +2,6 @@ import Backup
 import Broker
 import Primitives
 import Wire
-import WireQuestions
 
 /// The share group in other clusters.
 ///

@@ -4,7 +4,6 @@ import Primitives
 import Records
 import Sharing
 import Wire
-import WireQuestions
 
 /// A share group with dead letters. It reads the other clients' topics, so it meets retention, compaction and
 /// transactions. `QueueHistory` has the rules for its workers.
