@@ -15,7 +15,7 @@ from support.paths import IS_SHIPPED, PROGRAM, ROOT
 from support.processes import Family
 from support.report import LIMIT_MISSED, Failure, Report
 
-from . import BENCHMARKS, pages, reports
+from . import BENCHMARKS, check, pages, reports, validity
 from .options import Pace, between
 
 INTERRUPTED = 130
@@ -64,7 +64,12 @@ def store(words: list[str], version: str, report: Report) -> None:
         print("The run has failed, so its report was not stored.", file=sys.stderr)
         return
     stored = reports.of_run(words, version, describe_machine(), report)
-    stored.save()
+    for problem in validity.problems(stored):
+        print(f"Not published: {problem}.", file=sys.stderr)
+    valid = validity.publishable(stored)
+    if stored.rows and not valid.rows:
+        raise Failure("the report has no valid figure, so it was not stored")
+    valid.save()
     pages.write(reports.load())
     print(f"Stored Benchmarks/reports/{stored.file_name}, and renewed the manual's figures.", file=sys.stderr)
 
@@ -98,11 +103,11 @@ def run(benchmark: types.ModuleType, options: argparse.Namespace, words: list[st
 
 def main(name: str = "--help", *words: str) -> int:
     if name == "--check":
-        return reports.check(reports.load(), reports.this_release())
+        return check.run(reports.load(), reports.this_release())
     if name not in BENCHMARKS:
         lines = "".join(f"  {one:17}{subject}\n" for one, (_, subject) in BENCHMARKS.items())
         usage = f"Usage: scripts/benchmark NAME [OPTION]...\n\n{lines}\nMore on each: scripts/benchmark NAME --help"
-        usage += "\nWhich stored reports a release must not publish: scripts/benchmark --check"
+        usage += "\nCheck the published figures: scripts/benchmark --check"
         if name in ("--help", "-h"):
             print(usage)
             return 0

@@ -34,6 +34,12 @@ class StoredReport:
         return self.command.split()[1]
 
     @property
+    def seconds(self) -> float:
+        """How long each load ran, or 0 if the command does not say."""
+        given = re.findall(r"--(?:seconds|duration)[ =](\S+)", self.command)
+        return float(given[-1]) if given else 0
+
+    @property
     def file_name(self) -> str:
         """Each command has one report."""
         return "-".join(re.findall(r"[\w.]+", self.command.removeprefix("scripts/benchmark"))) + ".json"
@@ -86,13 +92,3 @@ def load(folder: pathlib.Path = FOLDER) -> list[StoredReport]:
 
 def this_release() -> str:
     return str(re.findall(r'NUMBER "(\d+\.\d+)', (ROOT / "Sources/Base/CRelease/release.c").read_text())[0])
-
-
-def check(stored: list[StoredReport], release: str) -> int:
-    """Names each report that this release must not publish. Returns the exit code."""
-    refused = [report for report in stored if report.objections(release)]
-    for report in refused:
-        print(f"Benchmarks/reports/{report.file_name}: {', '.join(report.objections(release))}.")
-        print(f"  Delete it, or measure again: OPTIMIZE_ALL=1 {report.command} --write")
-    print(f"{len(stored) - len(refused)} of {len(stored)} reports are from the optimized build of release {release}.")
-    return int(bool(refused))

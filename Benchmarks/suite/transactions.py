@@ -67,7 +67,7 @@ def rates(engine: Engine, options: argparse.Namespace, report: Report) -> Figure
                     run = functools.partial(producer.run, producers, options.seconds)
                     if engine.has_jit:
                         found, evidence = jit.when_settled(cluster.process_ids(), options.warm_up, run)
-                        report.notes.append(jit.describe(f"{engine.name}, {producers} of {client}", evidence))
+                        report.notes.append(jit.describe(f"{engine.name}, {row}", evidence))
                     else:
                         found = run()
                     figures[row] = found["rate"]

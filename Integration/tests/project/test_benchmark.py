@@ -17,7 +17,7 @@ from support.waiting import until
 
 sys.path.append(str(ROOT / "Benchmarks"))
 
-from suite import pages, trial  # noqa: E402
+from suite import pages  # noqa: E402
 
 pytestmark = pytest.mark.embedded_only
 
@@ -56,11 +56,9 @@ def labels(table):
 def test_the_table_has_the_rows_of_the_manual(compare):
     page = (ROOT / "docs" / "reference" / "benchmarks.md").read_text()
     table = output(compare("--tiny"))
-    with_java = {f"| {label}" for row in trial.JAVA_ROWS for label in trial.ROWS[row].values()}
-    headlines = {f"| {row}" for benchmark, row in pages.HEADLINES.values() if benchmark == "compare"}
-    assert headlines - set(labels(table)) == with_java
+    assert {f"| {row}" for row in pages.HEADLINES.values()} <= set(labels(table))
     described = labels(table)[3:]  # After the start and the idle brokers, each row has a load.
-    assert all(f"- **{label.split(':')[0][2:].title()}** " in page for label in described)
+    assert all(f"| `{label.split(':')[0][2:]}` |" in page for label in described)
     floors = [line.split("|") for line in table.splitlines()[2:] if line.startswith("|") and line.split("|")[3].strip()]
     assert [cells[1].split(":")[0].strip() for cells in floors if float(cells[3]) > 0] == ["full", "spread"]
 

@@ -12,7 +12,7 @@ from support.report import Report
 
 sys.path.append(str(ROOT / "Benchmarks"))
 
-from suite import pages, projection, reports  # noqa: E402
+from suite import check, jit, pages, projection, reports, validity  # noqa: E402
 
 OPTIMIZED = "streamsocial 0.5.0+1a2b3c4d.optimized\n"
 
@@ -63,25 +63,67 @@ def test_a_benchmark_without_a_section_is_shown_among_the_others() -> None:
     assert "`scripts/benchmark posts --data travel`" in others and "80" not in others
 
 
-def test_a_headline_never_joins_figures_of_two_runs() -> None:
-    newer = run("compare --engines streamsocial", {"StreamSocial": 90})
-    older = dataclasses.replace(run("compare", {"StreamSocial": 80, "Apache Kafka 4.3.1": 800}), release="0.4")
-    assert "MB | 80 | 800 | 0.4 |" in words(pages.headlines([newer, older]))
-    assert "MB | 90 | not measured | 0.5 |" in words(pages.headlines([newer]))
+def latencies(seconds: int, figures: dict[str, float]) -> reports.StoredReport:
+    report = Report()
+    for column, figure in figures.items():
+        report.add("spread: latency p50, ms", figure, column)
+        report.add("spread: latency p99, ms", 2 * figure, column)
+    return reports.of_run(["compare", "--seconds", str(seconds)], OPTIMIZED, "2 cores", report)
 
 
-def test_a_headline_marks_a_figure_of_a_jvm_that_was_still_compiling() -> None:
+def jit_note(subject: str, is_settled: bool) -> str:
+    return jit.describe(
+        subject, {"jit_settled": is_settled, "warm_up_seconds": 9, "first_jit_cores": 1, "jit_cores": 0}
+    )
+
+
+def test_a_headline_comes_from_the_longest_run_with_and_without_fsync() -> None:
+    stored = [
+        latencies(5, {"StreamSocial": 1, "StreamSocial, synced": 2}),
+        latencies(70, {"StreamSocial": 3, "StreamSocial, synced": 4}),
+        latencies(90, {"StreamSocial": 5}),
+    ]
+    assert "1,000 partitions | 4 | 3 | release 0.5, 70 s |" in words(pages.headlines(stored))
+
+
+def test_the_published_figures_are_valid_and_complete() -> None:
+    stored = reports.load()
+    assert [problem for report in stored for problem in validity.problems(report)] == []
+    assert [problem for page in pages.PAGES for problem in check.page_problems(page.read_text(), stored)] == []
+
+
+@pytest.mark.parametrize("rounds", [[], [False], [True, False], [True, True]])
+def test_a_comparison_needs_a_settled_jvm_in_every_round(rounds: list[bool]) -> None:
     report = run("compare", {"StreamSocial": 80, "Apache Kafka 4.3": 800})
-    report.notes.append("Apache Kafka 4.3, idle: after 5 s, the JIT had NOT settled (allow a longer warm-up).")
-    assert "MB | 80 | 800 † | 0.5 |" in words(pages.headlines([report]))
+    report.notes.extend(jit_note("Apache Kafka 4.3, idle", one) for one in rounds)
+    valid = validity.publishable(report)
+    if rounds == [True, True]:
+        assert check.run([report], "0.5", []) == 0 and valid == report
+    else:
+        assert check.run([report], "0.5", []) == 1
+        assert (valid.columns, valid.rows, valid.notes) == (["StreamSocial"], {"idle: memory, MB": ["80"]}, [])
 
 
-def test_synced_figures_have_columns_of_their_own() -> None:
-    figures = {"StreamSocial, synced": 81, "StreamSocial": 80, "Apache Kafka 4.3, synced": 801, "Apache Kafka 4.3": 800}
-    newer = run("compare", {"StreamSocial": 90, "Apache Kafka 4.3": 900})
-    text = words(pages.headlines([newer, run("compare --sync off,on", figures)]))
-    assert "| StreamSocial | StreamSocial, synced | Apache Kafka | Apache Kafka, synced |" in text
-    assert "MB | 80 | 81 | 800 | 801 | 0.5 |" in text
+def test_an_unsettled_java_client_invalidates_our_figure_too() -> None:
+    report = run("compare", {"StreamSocial": 80})
+    report.notes.append(jit_note("StreamSocial, idle", False))
+    assert check.run([report], "0.5", []) == 1 and validity.publishable(report).rows == {}
+
+
+def test_tail_latency_needs_a_run_that_includes_a_checkpoint() -> None:
+    short = latencies(59, {"StreamSocial": 1})
+    assert check.run([short], "0.5", []) == 1
+    assert check.run([dataclasses.replace(short, command="scripts/benchmark compare")], "0.5", []) == 1
+    assert check.run([latencies(70, {"StreamSocial": 1})], "0.5", []) == 0
+    assert list(validity.publishable(short).rows) == ["spread: latency p50, ms"]
+
+
+@pytest.mark.parametrize(("part", "problem"), [("queues", "has no figures"), ("headlines", "a figure is missing")])
+def test_a_release_refuses_a_page_with_missing_figures(part: str, problem: str, tmp_path, capsys) -> None:
+    page = tmp_path / "page.md"
+    page.write_text(pages.renewed(page_with(part), []))
+    assert check.run([], "0.5", [page]) == 1
+    assert problem in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(
@@ -94,8 +136,8 @@ def test_synced_figures_have_columns_of_their_own() -> None:
 )
 def test_a_release_refuses_the_report_of_other_programs(version: str, reason: str, capsys) -> None:
     good = run("scale", {"measured": 1})
-    assert reports.check([good], "0.5") == 0
-    assert reports.check([good, run("compare", {"StreamSocial": 80}, version)], "0.5") == 1
+    assert check.run([good], "0.5", []) == 0
+    assert check.run([good, run("compare", {"StreamSocial": 80}, version)], "0.5", []) == 1
     assert f"Benchmarks/reports/compare.json: {reason}.\n" in capsys.readouterr().out
 
 

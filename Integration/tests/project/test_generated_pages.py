@@ -48,7 +48,7 @@ def picture(part):
 
 
 def test_the_pictures_show_what_modules_import():
-    text = "# Pictures of the modules\n\nThis page is generated from the imports. An arrow leads to a module of the "
-    text += "same part that is used, unless other arrows lead there already. "
+    text = "# Module dependencies\n\nThis page is generated from the imports. An arrow is a dependency within the "
+    text += "same part; transitive dependencies are omitted. "
     text += "[The architecture](architecture.md#modules) says what each module does.\n"
     compare("internals/modules.md", text + "".join(map(picture, ["Cluster", "Platform", "Operations", "Verification"])))

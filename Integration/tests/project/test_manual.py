@@ -14,6 +14,7 @@ def project_files():
 
 
 PAGES = [file for file in project_files() if file.suffix == ".md"]
+INDEX = ROOT / "docs/README.md"
 
 
 def prose(page):
@@ -21,9 +22,10 @@ def prose(page):
 
 
 def anchors(page):
-    """As GitHub makes them from the headings."""
+    """As GitHub makes them from the headings, and the explicit ones that keep a printed link working."""
     headings = re.findall(r"^#+ (.*)$", prose(page), re.MULTILINE)
-    return {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
+    explicit = set(re.findall(r'<a id="([\w-]+)">', prose(page)))
+    return explicit | {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
 
 
 def links(page):
@@ -62,6 +64,6 @@ def test_every_page_that_code_messages_and_scripts_name_exists():
     assert [(file, name) for file, name in named if not leads_somewhere(name.decode(), ROOT / "docs" / "any")] == []
 
 
-def test_the_readme_lists_every_page():
-    listed = {ROOT / link.partition("#")[0] for link in links(ROOT / "README.md")}
-    assert [page for page in PAGES if ROOT / "docs" in page.parents and page not in listed] == []
+def test_the_index_lists_every_page():
+    listed = {INDEX, *(INDEX.parent / link.partition("#")[0] for link in links(INDEX))}
+    assert [page for page in PAGES if INDEX.parent in page.parents and page not in listed] == []
