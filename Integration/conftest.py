@@ -18,7 +18,7 @@ from support.paths import PROGRAM, ROOT
 from support.ports import Ports
 from support.processes import Family
 
-pytest_plugins = ["plugins.order", "plugins.skips", "plugins.summary"]
+pytest_plugins = ["plugins.summary", "plugins.order", "plugins.skips"]
 
 
 def pytest_addoption(parser):

@@ -1,4 +1,4 @@
-# Runs .ci/run: the linters, all tests and a short demo. Pictures of the dashboard in every state are kept to be looked at.
+# Runs .ci/run: the linters, the tests and a short demo. Pictures of the dashboard in every state are kept to be looked at.
 name: CI
 
 on:

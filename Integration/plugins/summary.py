@@ -1,10 +1,23 @@
 """The end of a run: the time of every file, and then each failure with its first error."""
 
+import json
+import pathlib
 import re
 from collections import defaultdict
 from collections.abc import Generator
 
 import pytest
+
+DURATIONS = pathlib.Path(__file__).with_name("durations.json")
+
+
+def pytest_addoption(parser: pytest.Parser) -> None:
+    parser.addoption("--store-durations", action="store_true", help="schedule later runs by this run's time per file")
+
+
+def stored_durations() -> dict[str, int]:
+    """Seconds by file name."""
+    return dict(json.loads(DURATIONS.read_text()))
 
 
 @pytest.hookimpl(wrapper=True, tryfirst=True)
@@ -26,6 +39,9 @@ def print_times(terminal: pytest.TerminalReporter) -> None:
         terminal.section("time of each file")
     for file in sorted(seconds, key=lambda file: -seconds[file]):
         terminal.line(f"{seconds[file]:6.1f} s  {file}")
+    if terminal.config.getoption("--store-durations") and not hasattr(terminal.config, "workerinput"):
+        measured = {pathlib.Path(file).name: round(value) for file, value in seconds.items()}
+        DURATIONS.write_text(json.dumps(stored_durations() | measured, indent=1, sort_keys=True) + "\n")
 
 
 def print_failures(terminal: pytest.TerminalReporter) -> None:

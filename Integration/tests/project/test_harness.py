@@ -49,7 +49,7 @@ def test_a_cluster_ends_when_its_test_is_killed(tmp_path):
 
 def run_tests(folder, text, *options):
     (folder / "test_sample.py").write_text(f"import pytest\n{text}\n")
-    plugins = [f"-pplugins.{name}" for name in ("order", "skips", "summary")]
+    plugins = [f"-pplugins.{name}" for name in ("summary", "order", "skips")]
     words = [sys.executable, "-m", "pytest", "-rs", *plugins, *options]
     return subprocess.run(words, cwd=folder, env=os.environ | IMPORTS, capture_output=True, text=True)
 

@@ -11,7 +11,7 @@ import pytest
 from support.manual import blocks
 from support.paths import RELEASE, ROOT
 
-pytestmark = [pytest.mark.long, pytest.mark.alone]
+pytestmark = [pytest.mark.long, pytest.mark.alone, pytest.mark.release]
 
 
 def swift(*words, limit=500):

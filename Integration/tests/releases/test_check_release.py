@@ -1,4 +1,4 @@
-"""`scripts/check-release` in a copy of the tree. Stand-ins take the place of its checks, which need hours."""
+"""`scripts/check-release` in a small repository. Stand-ins take the place of its checks, which need hours."""
 
 import json
 import shutil
@@ -6,27 +6,45 @@ import subprocess
 
 import pytest
 
+from plugins.order import CORE_AREAS
+from release_check import plan
 from support.paths import ROOT
 from support.waiting import until
 
-STAND_IN = '#!/bin/sh\nname=${0##*/}\necho "$name" >>calls\n[ ! -e "$name.does" ] || . "./$name.does"\n'
+STAND_IN = '#!/bin/sh\nname=${0##*/}\necho "$name" >>"$NOTES/calls"\n[ ! -e "$NOTES/$name" ] || . "$NOTES/$name"\n'
+
+
+def commit(tree, path=None):
+    if path:
+        (tree / path).parent.mkdir(parents=True, exist_ok=True)
+        (tree / path).write_text("committed")
+    for words in (["add", "."], ["-c", "user.name=test", "-c", "user.email=test@example.com", "commit", "-qm", "Edit"]):
+        subprocess.run(["git", *words], cwd=tree, check=True)
+
+
+def behave(tree, script, text):
+    (tree.parent / script).write_text(text)
 
 
 @pytest.fixture
 def tree(tmp_path):
-    for folder in ("scripts", "Integration/releases", "Integration/support"):
-        shutil.copytree(ROOT / folder, tmp_path / folder)
-    for script in [tmp_path / "streamsocial", *(tmp_path / "scripts").iterdir()]:
-        if script.is_dir() or script.name == "check-release":
-            continue
-        script.write_text(STAND_IN)
-        script.chmod(0o755)
-    return tmp_path
+    tree = tmp_path / "tree"
+    for folder in ("scripts", "Integration/release_check", "Integration/support"):
+        shutil.copytree(ROOT / folder, tree / folder, ignore=shutil.ignore_patterns("report.json"))
+    shutil.copy(ROOT / ".gitignore", tree)
+    for script in [tree / "streamsocial", tree / "Integration/run", *(tree / "scripts").iterdir()]:
+        if not script.is_dir() and script.name != "check-release":
+            script.write_text("#!/bin/sh\n" if script.name == "streamsocial" else STAND_IN)
+            script.chmod(0o755)
+    behave(tree, "simulate", "echo coverage is complete")
+    subprocess.run(["git", "init", "-q"], cwd=tree, check=True)
+    commit(tree, "Package.swift")
+    return tree
 
 
 def start(tree, *words):
-    (tree / "calls").write_text("")
-    variables = {"PATH": "/usr/bin:/bin", "KAFKA_HOME": "kafka"}
+    (tree.parent / "calls").write_text("")
+    variables = {"PATH": "/usr/bin:/bin", "KAFKA_HOME": "kafka", "NOTES": str(tree.parent)}
     line = [tree / "scripts/check-release", *words]
     return subprocess.Popen(line, cwd=tree, env=variables, stdout=subprocess.PIPE, text=True)
 
@@ -35,43 +53,86 @@ def check(tree, *words):
     """The exit code, the scripts that ran, and the output."""
     process = start(tree, *words)
     text = process.communicate()[0]
-    return process.returncode, (tree / "calls").read_text().split(), text
+    return process.returncode, (tree.parent / "calls").read_text().split(), text
 
 
 def test_a_failure_stops_no_other_check_and_only_it_is_repeated(tree):
-    (tree / "test-packages.does").write_text("echo no room; exit 1")
-    code, calls, text = check(tree)
-    assert (code, calls[:2], calls[-1]) == (1, ["benchmark", "simulate"], "soak")
+    behave(tree, "test-packages", "echo no room; exit 1")
+    code, _, text = check(tree)
     (row,) = (line for line in text.splitlines() if "FAILED" in line)
-    assert "packages" in row and "no room" in row
-    (tree / "test-packages.does").unlink()
-    assert check(tree)[:2] == (0, ["benchmark", "test-packages"])
+    assert code == 1 and "packages" in row and "no room" in row
+    behave(tree, "test-packages", "")
+    assert check(tree)[:2] == (0, ["test-packages"])
     assert {row["result"] for row in json.loads(check(tree, "--list", "--output", "json")[2])} == {"passed"}
 
 
-def test_a_result_holds_only_for_its_code_and_options(tree):
+def test_a_result_holds_only_for_its_options(tree):
     assert check(tree, "soak", "--soak-minutes", "1")[1] == ["soak"]
     assert check(tree, "soak")[1] == ["soak"]
     assert check(tree, "soak")[1] == []
     assert check(tree, "soak", "--again")[1] == ["soak"]
-    (tree / "Package.swift").touch()
-    (tree / "soak.does").write_text("echo edited >Package.swift")
-    code, calls, text = check(tree, "soak")
-    assert (code, calls) == (1, ["soak"]) and "code changed" in text
-    assert check(tree, "soke")[:2] == (2, [])
+    assert check(tree, "soke")[:2] == check(tree, "--commit", "missing")[:2] == (2, [])
 
 
-def test_the_figures_are_checked_each_time(tree):
+def test_a_change_repeats_only_the_checks_that_depend_on_it(tree):
+    chosen = ("kubernetes", "fuzz", "seeds-postgres")
+    assert check(tree, *chosen)[0] == 0
+    for path, repeated in [
+        ("deploy/helm/values.yaml", {"test-kubernetes"}),
+        ("Tests/Verification/HostileBytes/Target.swift", {"fuzz"}),
+        ("scripts/flaw-seeds.txt", set()),
+        ("Sources/Log.swift", {"test-kubernetes", "fuzz", "simulate"}),
+    ]:
+        commit(tree, path)
+        assert set(check(tree, *chosen)[1]) == repeated
+
+
+def test_results_survive_a_fresh_clone(tree):
     assert check(tree, "figures")[:2] == (0, ["benchmark"])
-    (tree / "benchmark.does").write_text("exit 1")
-    assert check(tree, "figures")[:2] == (1, ["benchmark"])
+    commit(tree)
+    subprocess.run(["git", "clone", "-q", tree, tree.parent / "clone"], check=True)
+    assert check(tree.parent / "clone", "figures")[:2] == (0, [])
 
 
-def test_an_interrupted_run_continues(tree):
-    (tree / "soak.does").write_text("touch began; while :; do sleep 0.1; done")
-    process = start(tree, "flaws", "soak")
-    until((tree / "began").exists)
+def test_the_candidate_is_frozen(tree):
+    (tree / "Package.swift").write_text("later")
+    commit(tree)
+    behave(tree, "soak", f"echo edited >{tree}/Package.swift; grep committed Package.swift")
+    assert check(tree, "soak", "--commit", "HEAD~")[0] == 0
+    behave(tree, "soak", "echo edited >Package.swift")
+    code, _, text = check(tree, "soak")
+    assert code == 1 and "code changed" in text
+
+
+def test_slices_resume_and_merge_their_coverage(tree):
+    slices = 'case "$*" in *"--from 1") echo "never reached: kills, splits";; *) {};; esac'
+    behave(tree, "simulate", slices.format("echo no word about coverage"))
+    assert check(tree, "seeds-growth")[:2] == (1, ["simulate"] * 2)
+    behave(tree, "simulate", slices.format("echo 'never reached: moves'"))
+    assert check(tree, "seeds-growth")[:2] == (0, ["simulate"])
+    behave(tree, "simulate", slices.format("echo 'never reached: moves, splits'"))
+    code, _, text = check(tree, "seeds-growth", "--again")
+    assert code == 1 and "never reached: splits" in text
+
+
+def test_seeds_run_beside_the_soak_test_and_an_interrupted_run_continues(tree):
+    behave(tree, "soak", "while :; do sleep 0.1; done")
+    process = start(tree, "seeds-growth", "soak")
+    report = tree / "Integration/release_check/report.json"
+    until(lambda: report.exists() and json.loads(report.read_text())["checks"]["seeds-growth"] == "passed")
+    assert check(tree, "arm")[0] == 1, "a second run must not share the clone"
     process.terminate()
     assert "interrupted" in process.communicate()[0] and process.returncode == 130
-    (tree / "soak.does").unlink()
-    assert check(tree, "flaws", "soak")[:2] == (0, ["soak"])
+    behave(tree, "soak", "")
+    assert check(tree, "seeds-growth", "soak", "--minutes", "0")[:2] == (1, [])
+    assert check(tree, "seeds-growth", "soak")[:2] == (0, ["soak"])
+
+
+def test_every_declared_input_exists():
+    inputs = {path for steps in plan.checks().values() for step in steps for path in step.inputs}
+    assert [path for path in inputs if not (ROOT / path).exists()] == []
+
+
+def test_the_long_tests_of_every_area_run_in_ci_or_in_the_release_check():
+    areas = {file.parent.name for file in (ROOT / "Integration/tests").rglob("test_*.py")}
+    assert sorted(areas) == sorted([*CORE_AREAS, *plan.TEST_AREAS])

@@ -131,6 +131,7 @@ struct Simulate {
       Terminal.print(reached.map { "\($0) \($1)" }.joined(separator: ", "))
       let coverage = Coverage(of: Simulation.self, counts: counts)
       for line in coverage.lines { Terminal.print(line) }
+      if coverage.gaps.isEmpty { Terminal.print("coverage is complete") }
       guard arguments[complete], !coverage.gaps.isEmpty else { return nil }
       return "never reached: \(coverage.gaps.count). Run more seeds, make them likelier, or exclude a pair with a reason"
     } onNewSeed: { _ in

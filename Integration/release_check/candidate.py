@@ -1,0 +1,40 @@
+"""The commit under test. It has its own clone, so development can continue while the checks run."""
+
+import hashlib
+import pathlib
+import subprocess
+
+from support.paths import ROOT
+
+from .plan import Step
+
+FOLDER = ROOT / ".build" / "check-release"
+CLONE = FOLDER / "candidate"
+REPORT = "Integration/release_check/report.json"
+
+
+def git(*words: str | pathlib.Path, folder: pathlib.Path = ROOT) -> str:
+    return subprocess.check_output(["git", *words], cwd=folder, text=True).strip()
+
+
+class Candidate:
+    def __init__(self, revision: str) -> None:
+        self.commit = git("rev-parse", "--verify", "--quiet", "--end-of-options", f"{revision}^{{commit}}")
+        self.listings: dict[tuple[str, ...], str] = {}
+
+    def fingerprint(self, step: Step) -> str:
+        """A hash of the step's command and inputs. Committing the report does not change it."""
+        if step.inputs not in self.listings:
+            files = git("ls-tree", "-r", self.commit, "--", *step.inputs).splitlines()
+            self.listings[step.inputs] = "\n".join(file for file in files if not file.endswith(REPORT))
+        return hashlib.sha256(f"{step.command}\n{self.listings[step.inputs]}".encode()).hexdigest()[:16]
+
+    def check_out(self) -> None:
+        """Discards all changes in the clone, but keeps its builds."""
+        if not (CLONE / ".git").exists():
+            git("clone", "--quiet", "--shared", "--no-checkout", ROOT, CLONE)
+        git("checkout", "--quiet", "--force", "--detach", self.commit, folder=CLONE)
+        git("clean", "--quiet", "--force", "-d", folder=CLONE)
+
+    def is_modified(self) -> bool:
+        return bool(git("diff", "--name-only", self.commit, folder=CLONE))
