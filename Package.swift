@@ -134,7 +134,8 @@ let storage: [Target] = part(
   [
     library("CommitLog", ["Primitives", "Machine", "Records", "Settings"]),
     library(
-      "LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog", "Journaling"], settings: testable),
+      "LogStore", ["Primitives", "Machine", "Settings", "Metadata", "CommitLog", "Journaling", "Records", "Redundancy"],
+      settings: testable),
     library("Journaling", ["Primitives", "Machine", "Records", "Metadata", "CommitLog"], settings: testable),
   ])
 
@@ -146,7 +147,7 @@ let dataPlane: [Target] = part(
       "Partitions",
       [
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Metadata", "CommitLog", "LogStore",
-        "Journaling", "Replication", "Peers", "Tiering", "Histories",
+        "Journaling", "Replication", "Peers", "Tiering", "Histories", "Redundancy",
       ], settings: testable),
     library("Replication", ["Primitives"]),
     library("Peers", ["Primitives", "Machine", "Wire", "Security", "WebTokens", "Secrets"], settings: testable),
@@ -173,13 +174,13 @@ let remoteStorage: [Target] = part(
       "BackupRounds",
       [
         "Primitives", "Machine", "Wire", "Records", "Settings", "Metadata", "CommitLog", "Quorum",
-        "Partitions", "Histories", "Tiering",
+        "Partitions", "Histories", "Tiering", "LogStore", "Redundancy",
       ]),
     library(
       "Backup",
       [
         "Primitives", "Machine", "JSON", "Wire", "Records", "Settings", "Metadata", "CommitLog", "Consensus", "Quorum",
-        "Histories", "Tiering", "BackupRounds", "Broker", "Sharing",
+        "Histories", "Tiering", "BackupRounds", "Broker", "Sharing", "LogStore", "Redundancy",
       ], settings: testable),
   ])
 
@@ -507,7 +508,7 @@ let testParts: [[Target]] = [
         "LogStoreTests",
         [
           "LogStore", "CommitLog", "Metadata", "Machine", "Primitives", "Records", "Settings", "SimulatedMachine",
-          "Wire", "Journaling",
+          "Wire", "Journaling", "Redundancy",
         ]
       ),
       tests("MirroringTests", ["Mirroring", "Primitives", "Records", "Security", "Settings", "Wire"]),

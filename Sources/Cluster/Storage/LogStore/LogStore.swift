@@ -11,6 +11,7 @@ package final class LogStore {
   package let checkpoints: LogCheckpoints
   let retired: RetiredFolders
   package let room: DiskRoom
+  package let losses: LossLedger
   let files: any FileSystem
   private let nodeID: BrokerID
   private let configuration: SettingSources
@@ -89,6 +90,7 @@ package final class LogStore {
     self.log = log
     checkpoints = LogCheckpoints(directory, configuration, log)
     retired = RetiredFolders(directory, configuration, log)
+    losses = LossLedger(in: directory.path, directory.fileSystem)
   }
 
   private func makeJournal(on loop: any Loop) -> Journal {
@@ -314,6 +316,7 @@ package final class LogStore {
     checkpoints.tick(at: moment, open)
     journal?.tick(at: moment)
     retired.removeDeleted(at: moment)
+    losses.tick(at: moment)
     if let loop { room.tick(at: moment, on: loop) }
     if moment >= nextStartCheck {
       nextStartCheck = moment + .seconds(1)
@@ -416,6 +419,7 @@ package final class LogStore {
       log.error("log was not closed cleanly", "partition=\(name) reason=\"\(error)\"")
     }
     do throws(LogError) {
+      try losses.flush()
       try checkpoints.writeAfterClose(open)
       // Only an unclean start looks for missing records again.
       let isSure = open.values.allSatisfy { $0.doubtfulFrom == nil }

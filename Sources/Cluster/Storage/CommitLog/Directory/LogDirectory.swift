@@ -62,7 +62,7 @@ public final class LogDirectory {
   }
 
   public let path: String
-  let fileSystem: any FileSystem
+  package let fileSystem: any FileSystem
 
   public init(path: String, fileSystem: any FileSystem) {
     self.path = path
