@@ -280,3 +280,16 @@ def test_only_an_added_broker_waits_for_its_name(tmp_path: pathlib.Path, pod: in
     variables |= {"VOLUME": str(tmp_path), "PATH": f"{tmp_path}:{os.defpath}"}
     assert subprocess.check_output([CHART / "files/start-node"], env=variables, text=True).startswith("30\n") == waits
     assert container["startupProbe"]["failureThreshold"] * container["startupProbe"]["periodSeconds"] > 30
+
+
+@pytest.mark.parametrize(("error", "code"), [("Operation not permitted", 0), ("No route to host", 0), ("timed out", 1)])
+def test_the_job_understands_ciliums_errors_for_a_service_without_pods(tmp_path, error, code):
+    for name, text in render()["ConfigMap", "kafka"]["data"].items():
+        (tmp_path / name).write_text(text)
+    for name in ("streamsocial", "timeout"):
+        (tmp_path / name).write_text(f"#!/bin/sh\necho 'connect: {error}'; exit 1\n")
+        (tmp_path / name).chmod(0o755)
+    [job] = pods(render("logins.enabled=true"))["Job", "kafka-prepare"]["spec"]["containers"]
+    variables = {one["name"]: one["value"] for one in job["env"]}
+    variables |= {"SETTINGS": str(tmp_path), "PATH": f"{tmp_path}:{os.defpath}"}
+    assert subprocess.run(["bash", CHART / "files/prepare-change"], env=variables, check=False).returncode == code

@@ -1,5 +1,7 @@
 {{- $name := include "streamsocial.name" . }}
 {{- $newPassword := get (include "streamsocial.newSecrets" . | fromJson) "admin-password" }}
+{{- /* Only a renderer without access to the cluster can overlook the secret. With access, even an empty list is a map. */}}
+{{- if and $newPassword (lookup "v1" "Secret" .Release.Namespace "") }}{{ $newPassword = "" }}{{ end }}
 apiVersion: batch/v1
 kind: Job
 metadata:
