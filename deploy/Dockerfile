@@ -5,7 +5,7 @@
 #
 # It uses nothing of BuildKit, because Debian's Docker builds without it.
 
-# The version used in the tests. 6.2 is the oldest that can build it.
+# The version used in the tests. 6.2.3 is the oldest that can build it.
 ARG SWIFT=6.3
 ARG TOOLCHAIN=docker.io/library/swift:${SWIFT}-bookworm
 ARG DEBIAN=docker.io/library/debian:bookworm-slim

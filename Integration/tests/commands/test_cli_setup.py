@@ -146,7 +146,7 @@ def test_without_swift(machine):
     assert "there is none" in ended.stderr and "swiftly init" in ended.stderr
 
 
-@pytest.mark.parametrize("version, is_enough", [("5.10.1", False), ("6.0.3", False), ("6.2", True), ("6.10", True)])
+@pytest.mark.parametrize("version, is_enough", [("5.10.1", False), ("6.0.3", False), ("6.2.2", False), ("6.2.3", True), ("6.10", True)])
 def test_an_old_swift_is_named_before_anything_is_installed(machine, version, is_enough):
     machine.has("swift", f"echo 'swift-driver version: 1.1 Apple Swift version {version} (release)'")
     machine.has("swiftly", "true")
@@ -178,3 +178,19 @@ def test_homebrews_snappy_is_found_without_pkg_config(machine: Machine) -> None:
     (machine.folder / "opt/snappy/include").mkdir(parents=True)
     (machine.folder / "opt/snappy/include/snappy-c.h").touch()
     assert machine.setup().stderr == "setup: everything is there\n"
+
+
+@pytest.mark.parametrize(
+    ("name", "content", "message"),
+    [
+        ("swiftc", "#!/bin/sh\necho no linker; exit 1\n", "Swift cannot build a program"),
+        ("expat.pc", "Name: expat\nDescription: links nothing\nVersion: 2.5.0\n", "XML_Parse"),
+    ],
+    ids=["compiler", "library"],
+)
+def test_an_unusable_toolchain_is_reported_before_the_build(tmp_path, name, content, message):
+    (tmp_path / name).write_text(content)
+    (tmp_path / name).chmod(0o755)
+    paths = {variable: f"{tmp_path}:{os.environ.get(variable, '')}" for variable in ("PATH", "PKG_CONFIG_PATH")}
+    ended = subprocess.run([ROOT / "scripts/setup"], env=os.environ | paths, capture_output=True, text=True, timeout=120)
+    assert ended.returncode == 1 and message in ended.stderr, ended.stderr
