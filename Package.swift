@@ -1,4 +1,5 @@
 // swift-tools-version: 6.2
+import Foundation
 import PackageDescription
 
 // These builds exist:
@@ -15,7 +16,13 @@ import PackageDescription
 
 /// Whether SwiftPM has fetched this package because another package depends on it. SwiftPM then suppresses all
 /// warnings. Some of its versions cannot do this if a target treats warnings as errors.
-let isFetched = ["/checkouts/", "/registry/"].contains { Context.packageDirectory.contains($0) }
+let isFetched = ["/checkouts/", "/registry/downloads/"].contains { folder in
+  let path = Context.packageDirectory
+  guard let workspace = path.range(of: folder, options: .backwards).map({ path[..<$0.lowerBound] }) else { return false }
+  // A user's own folder may have the same name. On the first fetch, the state file does not exist yet.
+  return workspace.hasSuffix("/.build") || workspace.hasSuffix("/SourcePackages")
+    || ["workspace-state.json", ".lock"].contains { FileManager.default.fileExists(atPath: "\(workspace)/\($0)") }
+}
 
 /// All targets use Swift 6 and treat warnings as errors.
 let strict: [SwiftSetting] = (isFetched ? [] : [.treatAllWarnings(as: .error)]) + [.swiftLanguageMode(.v6)]
@@ -75,6 +82,7 @@ let systemLibraries: [Target] = [
   system("CPostgres", pkgConfig: "libpq", apt: "libpq-dev", brew: "libpq"),
   system("CICU", pkgConfig: "icu-i18n", apt: "libicu-dev", brew: "icu4c"),
   system("CMicroHTTPD", pkgConfig: "libmicrohttpd", apt: "libmicrohttpd-dev", brew: "libmicrohttpd"),
+  system("CExpat", pkgConfig: "expat", apt: "libexpat1-dev", brew: "expat"),
   system("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev", brew: "zlib"),
   system("CLZ4", pkgConfig: "liblz4", apt: "liblz4-dev", brew: "lz4"),
   system("CZstd", pkgConfig: "libzstd", apt: "libzstd-dev", brew: "zstd"),
@@ -368,7 +376,8 @@ let host: [Target] = part(
     library("HTTPServer", ["EventLoop", "Machine", "Primitives", "JSON", "CMicroHTTPD"], settings: testable),
     library("WebClient", ["CCurl", "Libc", "Primitives", "Secrets"], settings: testable),
     library(
-      "S3", ["JSON", "Libc", "Machine", "Primitives", "Records", "Secrets", "Settings", "Signatures", "WebClient"],
+      "S3",
+      ["CExpat", "JSON", "Libc", "Machine", "Primitives", "Records", "Secrets", "Settings", "Signatures", "WebClient"],
       settings: testable),
     library("IdentityProviders", ["WebClient", "WebTokens", "JSON", "Primitives", "Libc", "Secrets", "TLS"]),
     library("TLS", ["Primitives", "CLibSSL"]),
@@ -376,7 +385,8 @@ let host: [Target] = part(
     library("Database", ["CSQLite"]),
     library("Postgres", ["CPostgres", "Database", "Primitives", "Secrets"]),
     library("ICU", ["CUnicode"]),
-    .target(name: "CUnicode", dependencies: ["CICU"]),
+    // From ICU 76 on, pkg-config's `icu-i18n` no longer links `icuuc`.
+    .target(name: "CUnicode", dependencies: ["CICU"], linkerSettings: [.linkedLibrary("icuuc")]),
     library("ProcessResources", ["BrokerMetrics", "Primitives"]),
     // Not through pkg-config: SwiftPM refuses the compiler flags that RE2 lists there.
     .target(name: "CRE2", linkerSettings: [.linkedLibrary("re2")]),
@@ -555,7 +565,7 @@ let testParts: [[Target]] = [
     [
       tests("SocialTests", ["Social", "JSON", "Primitives"]),
       tests("LanguageTests", ["Language"]),
-      tests("ImporterTests", ["Importer", "Social"]),
+      tests("ImporterTests", ["Importer", "Social", "Primitives"]),
       tests(
         "SinksTests",
         [

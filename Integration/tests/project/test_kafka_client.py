@@ -60,7 +60,7 @@ def test_the_documented_test_passes(tmp_path):
 def test_other_packages_see_only_the_two_libraries(tmp_path):
     """Names of targets must be unique in a whole program. And SwiftPM suppresses the warnings of fetched packages,
     which some versions cannot do if a target sets options for warnings."""
-    fetched = tmp_path / "checkouts" / "StreamSocial"
+    fetched = tmp_path / ".build" / "checkouts" / "StreamSocial"
     fetched.mkdir(parents=True)
     shutil.copy(ROOT / "Package.swift", fetched)
     package = json.loads(swift("package", "--package-path", fetched, "dump-package"))

@@ -59,6 +59,8 @@ def test_a_store_may_want_bare_tags_encryption_and_pauses(bucket, start_cluster)
             slowed.add(request.path)
             return Reply(429)
         reply = request.pass_to(bucket.port)
+        if request.method == "PUT":
+            reply.headers["x-amz-version-id"] = "7e6b"  # As from Cloudflare R2, which keeps no versions.
         is_encrypted = store.KMS_KEY in reply.headers.get("x-amz-server-side-encryption-aws-kms-key-id", "")
         return Reply(403) if (request.method, reply.status) == ("PUT", 200) and not is_encrypted else reply
 

@@ -10,6 +10,7 @@ final class S3Client: Sendable {
   private let settings: BucketSettings
   private let connections: WebConnections
   private let hasSeenVersion = Atomic(false)
+  private let hasCheckedVersion = Atomic(false)
 
   private static let largestAnswer = 1 << 30
 
@@ -40,7 +41,12 @@ final class S3Client: Sendable {
     case .replaces(nil): headers["if-none-match"] = "*"
     case .replaces(let tag?): headers["if-match"] = quotingTag ? "\"\(tag)\"" : tag
     }
-    return try send("PUT", key, headers: headers, body: body.parts)
+    let reply = try send("PUT", key, headers: headers, body: body.parts)
+    // Only a read confirms that the bucket has versioning.
+    if reply.hasVersion, !hasCheckedVersion.load(ordering: .relaxed), (try? send("HEAD", key))?.answer.status == 200 {
+      hasCheckedVersion.store(true, ordering: .relaxed)
+    }
+    return reply
   }
 
   /// Throws only if there is no answer.
@@ -74,7 +80,7 @@ final class S3Client: Sendable {
     do { reply = S3Reply(answer: try request.send(over: connections)) } catch {
       throw ObjectFailure(.unavailable, "\(settings.origin) does not answer: \(error.reason)")
     }
-    if reply.hasVersion { hasSeenVersion.store(true, ordering: .relaxed) }
+    if reply.hasVersion, method == "GET" || method == "HEAD" { hasSeenVersion.store(true, ordering: .relaxed) }
     if reply.refusesKeys { keys.noteRefusal() }
     return reply
   }

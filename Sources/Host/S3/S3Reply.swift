@@ -24,7 +24,7 @@ struct S3Reply {
     [401, 403].contains(answer.status) || answer.status == 400 && (code.isEmpty || code.contains("Token"))
   }
 
-  /// Whether the object is one of several versions that the store keeps.
+  /// Whether it has a version id. After PUT, Cloudflare R2 sends one although it keeps no versions.
   var hasVersion: Bool { !["", "null"].contains(answer.headers["x-amz-version-id"] ?? "") }
 
   /// The storage class of an object that cannot be read until somebody brings it back.
@@ -35,7 +35,7 @@ struct S3Reply {
   }
 
   /// The content of the first element with this name.
-  func text(of element: String) -> String? { Self.elements(element, in: answer.body[...]).first.map(Self.text) }
+  func text(of element: String) -> String? { XMLTree(parsing: answer.body)?.first(element)?.text }
 
   func unavailability(of service: String, advice: String) -> ObjectFailure {
     let text = "\(service) answers \(answer.status)\(code.isEmpty ? "" : " ")\(code)\(advice)"
@@ -86,41 +86,17 @@ struct S3Reply {
 
   /// One page of a listing, and the token for the next one.
   func page() throws(ObjectFailure) -> (objects: [(key: String, tag: String)], folders: [String], next: String?) {
-    func first(_ name: String, in part: ArraySlice<UInt8>) -> String? {
-      Self.elements(name, in: part).first.map(Self.text)
-    }
-    let all = answer.body[...]
-    let next = first("NextContinuationToken", in: all)
+    let listing = XMLTree(parsing: answer.body)
+    let next = listing?.first("NextContinuationToken")?.text ?? ""
     // Anything but a whole listing would look as if objects were missing.
-    guard let isTruncated = first("IsTruncated", in: all), isTruncated == "false" || next != nil else {
+    guard let listing, let isTruncated = listing.first("IsTruncated")?.text, isTruncated == "false" || !next.isEmpty
+    else {
       throw ObjectFailure(refusal: "the answer is not a listing of a bucket; check streamsocial.remote.url")
     }
-    let objects = Self.elements("Contents", in: all).map {
-      (first("Key", in: $0) ?? "", Self.tag(first("ETag", in: $0) ?? ""))
-    }
-    let folders = Self.elements("CommonPrefixes", in: all).compactMap { first("Prefix", in: $0) }
+    let objects = listing.all("Contents").map { ($0.first("Key")?.text ?? "", Self.tag($0.first("ETag")?.text ?? "")) }
+    let folders = listing.all("CommonPrefixes").flatMap { $0.all("Prefix") }.map(\.text)
     return (objects, folders, isTruncated == "false" ? nil : next)
   }
 
   private static func tag(_ text: String) -> String { text.filter { $0 != "\"" } }
-
-  /// The contents of the elements with this name, which have no attributes and do not contain one another.
-  private static func elements(_ name: String, in xml: ArraySlice<UInt8>) -> [ArraySlice<UInt8>] {
-    var found: [ArraySlice<UInt8>] = []
-    var rest = xml
-    while let open = rest.firstRange(of: "<\(name)>".utf8),
-      let close = rest[open.upperBound...].firstRange(of: "</\(name)>".utf8)
-    {
-      found.append(rest[open.upperBound..<close.lowerBound])
-      rest = rest[close.upperBound...]
-    }
-    return found
-  }
-
-  private static func text(_ content: ArraySlice<UInt8>) -> String {
-    let text = String(decoding: content, as: UTF8.self)
-    guard content.contains(UInt8(ascii: "&")) else { return text }
-    let entities = [("&quot;", "\""), ("&#34;", "\""), ("&apos;", "'"), ("&lt;", "<"), ("&gt;", ">"), ("&amp;", "&")]
-    return entities.reduce(text) { $0.replacing($1.0, with: $1.1) }
-  }
 }

@@ -23,6 +23,19 @@ func source(file: String? = nil, _ variables: [String: String] = [:]) throws -> 
     #expect(found == .process(CredentialProcess(command: "get 'a b' --c=d")))
   }
 
+  @Test(arguments: ["source_profile=default", "credential_source=Environment"])
+  func aProfilesRoleIsNeverIgnored(_ origin: String) {
+    let keys = "aws_access_key_id=id\naws_secret_access_key=secret\n"
+    let role = "role_arn=backup\n\(origin)\n"
+    let failures = [
+      #expect(throws: ObjectFailure.self) { try source(file: keys + role) },
+      #expect(throws: ObjectFailure.self) {
+        try source(["AWS_SHARED_CREDENTIALS_FILE": keys, "AWS_CONFIG_FILE": role])
+      },
+    ]
+    for failure in failures { #expect(failure?.description.contains("role_arn") == true) }
+  }
+
   @Test(arguments: [
     ("HOME", "streamsocial.remote.keys.location"), ("AWS_ACCESS_KEY_ID", "aws_secret_access_key"),
     ("AWS_PROFILE", "AWS_CONFIG_FILE"), ("AWS_WEB_IDENTITY_TOKEN_FILE", "AWS_ENDPOINT_URL_STS"),

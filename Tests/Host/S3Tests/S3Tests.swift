@@ -86,7 +86,7 @@ import Testing
     func head(_ headers: [String: String]) -> ObjectFailure? {
       S3Reply(answer: .init(status: 200, headers: headers)).failure(of: "key", isConditional: false, isHead: true)
     }
-    let read = reply(403, "<Code>InvalidObjectState</Code><StorageClass>DEEP_ARCHIVE</StorageClass>")
+    let read = reply(403, "<Error><Code>InvalidObjectState</Code><StorageClass>DEEP_ARCHIVE</StorageClass></Error>")
     for failure in [
       head(["x-amz-storage-class": "DEEP_ARCHIVE"]), head(["x-amz-archive-status": "DEEP_ARCHIVE_ACCESS"]),
       read.failure(of: "key", isConditional: false),
@@ -98,14 +98,32 @@ import Testing
     #expect(head(["x-amz-storage-class": "GLACIER", "x-amz-restore": #"ongoing-request="false""#]) == nil)
   }
 
+  @Test func aListingIsReadWholeOrNotAtAll() throws {
+    let listing = """
+      <?xml version="1.0"?><s3:ListBucketResult xmlns:s3="s3"><s3:IsTruncated>false</s3:IsTruncated>
+      <!-- <Contents><Key>comment</Key></Contents> -->
+      <Contents xmlns="s3"><Key>a&#x2F;<![CDATA[<b>]]></Key><ETag>&#x22;1&#x22;</ETag></Contents></s3:ListBucketResult>
+      """
+    let objects = try reply(200, listing).page().objects
+    #expect(objects.map(\.key) == ["a/<b>"] && objects.map(\.tag) == ["1"])
+    for length in 0..<listing.count {
+      #expect(throws: ObjectFailure.self) { try reply(200, String(listing.prefix(length))).page() }
+    }
+    let deep = String(repeating: "<a>", count: 100_000) + String(repeating: "</a>", count: 100_000)
+    for hostile in [deep, "<!DOCTYPE a [<!ENTITY e 'x'>]><a>&e;</a>"] {
+      #expect(reply(200, hostile).text(of: "a") == nil)
+    }
+  }
+
   @Test func aListingNamesItsNextPage() throws {
+    func listing(_ content: String) -> S3Reply { reply(200, "<ListBucketResult>\(content)</ListBucketResult>") }
     let objects = "<Contents><Key>a&amp;b</Key><ETag>&quot;1&quot;</ETag></Contents>"
     let token = "<NextContinuationToken>n=</NextContinuationToken>"
-    let page = try reply(200, "<IsTruncated>true</IsTruncated>" + objects + token).page()
+    let page = try listing("<IsTruncated>true</IsTruncated>" + objects + token).page()
     #expect(page.objects.map(\.key) == ["a&b"] && page.objects.map(\.tag) == ["1"] && page.next == "n=")
-    #expect(try reply(200, "<IsTruncated>false</IsTruncated>" + token).page().next == nil)
+    #expect(try listing("<IsTruncated>false</IsTruncated>" + token).page().next == nil)
     for other in ["<html>Welcome</html>", "<IsTruncated>true</IsTruncated>" + objects] {
-      #expect(throws: ObjectFailure.self) { try reply(200, other).page() }
+      #expect(throws: ObjectFailure.self) { try listing(other).page() }
     }
   }
 }

@@ -33,6 +33,7 @@ enum KeySource: Hashable {
     }
     if text.first(where: { !$0.isWhitespace }) == "{" { return .fixed(try AccessKeys(json: text, from: file)) }
     let profile = KeyProfile(file: text, profile: nil)
+    if let source = try role(in: profile, variables) { return source }
     if let source = try stated(in: profile, variables) { return source }
     if let endpoint = try ContainerEndpoint(profile) { return .container(endpoint) }
     throw ObjectFailure(
@@ -44,7 +45,12 @@ enum KeySource: Hashable {
     by variables: KeyProfile, read: (String) -> String?
   ) throws(ObjectFailure) -> KeySource {
     if let source = try stated(in: variables, variables) { return source }
-    for name in ["shared_credentials_file", "config_file"] {
+    let files = ["shared_credentials_file", "config_file"]
+    for text in files.compactMap({ variables[$0].flatMap(read) }) {
+      let profile = KeyProfile(file: text, profile: variables["profile"] ?? "default")
+      if let source = try role(in: profile, variables) { return source }
+    }
+    for name in files {
       guard let file = variables[name] else { continue }
       guard let text = read(file) else {
         throw ObjectFailure(refusal: "the file in AWS_\(name.uppercased()) cannot be read")
@@ -60,6 +66,15 @@ enum KeySource: Hashable {
     throw ObjectFailure(
       refusal: "the bucket has no keys; name their file in \(Setting.streamsocialRemoteKeysLocation), or set AWS's "
         + "variables; \(manual)")
+  }
+
+  /// As in AWS's SDKs, a profile's role takes precedence over its keys, which belong to another identity.
+  private static func role(in profile: KeyProfile, _ variables: KeyProfile) throws(ObjectFailure) -> KeySource? {
+    guard profile["role_arn"] != nil else { return nil }
+    if let identity = try WebIdentity(profile, variables) { return .webIdentity(identity) }
+    throw ObjectFailure(
+      refusal: "the AWS profile has a role_arn, which works only with web_identity_token_file; to assume the role, "
+        + "use another profile with credential_process; \(manual)")
   }
 
   private static func stated(in profile: KeyProfile, _ variables: KeyProfile) throws(ObjectFailure) -> KeySource? {
