@@ -22,13 +22,14 @@ def test_imports_without_their_ledger_publish_nothing_and_undo_nobody(start_clus
             path = f"/v1/posts/{answer['post_id']}"
             until(lambda path=path: gateway.ask("GET", path)[0] == 200, 60, "the timeline has the whole log")
 
-    def load(**tables):
+    def load(*flags, **tables):
         for file in (cluster.directory / "platform").glob("import.db*"):
             file.unlink()
         for name, text in tables.items():
             (tmp_path / f"{name}.csv").write_text(text)
         files = [tmp_path / f"{name}.csv" for name in tables]
-        ended = cluster.command("import", *files, "--data-dir", cluster.directory, "-o", "json", expected=range(2))
+        words = ["import", *files, *flags, "--data-dir", cluster.directory, "-o", "json"]
+        ended = cluster.command(*words, expected=range(2))
         settle()
         return json.loads(ended.stdout)["types"]
 
@@ -54,5 +55,16 @@ def test_imports_without_their_ledger_publish_nothing_and_undo_nobody(start_clus
 
     gateway.post({"type": "edit", "user_id": 1, "post_id": 10, "text": "my own words"})
     load(users="id,is_private\n1,f\n", posts=POSTS + "10,1,knock,2021-03-05\n")
+    assert texts(1, 4) == []
+    load("--allow-publish", users="id,is_private\n1,f\n")
     assert texts(1, 4) == ["my own words"]
+
+    users, header = "id,is_private\n30,t\n31,f\n32,f\n", "user_id,target_id,created_at\n"
+    newer = header + "31,30,2021-03-05\n"
+    older = newer + "32,30,2021-03-05\n"
+    load(users=users, follows=older, posts=POSTS + "30,30,diary,2021-03-05\n")
+    assert load(users=users, follows=newer) == {} and texts(30, 32) == ["diary"]
+    load("--remove-missing-followers", users=users, follows=newer)
+    load(users=users, follows=older)
+    assert (texts(30, 31), texts(30, 32)) == (["diary"], [])
     cluster.command("verify", "--data-dir", cluster.directory)

@@ -101,6 +101,9 @@ public struct ColumnNames: Sendable {
     return self[own] != nil || usual == "ignore"
   }
 
+  /// The names that `add` has given a meaning that hides rows.
+  var addedMarks: [String] { byName.filter { $1.column.isMark && Self.usual[$0] == nil }.keys.sorted() }
+
   func isIgnored(_ name: String) -> Bool { ignored.contains(Self.plain(name)) }
 
   static func plain(_ name: String) -> String { name.lowercased().filter { $0.isLetter || $0.isNumber } }
@@ -118,6 +121,9 @@ extension EventType {
     default: false
     }
   }
+
+  /// Whether other rows can become more visible if such a row is lost.
+  var protects: Bool { [.profile, .block, .unfollow, .delete, .accountDeleted].contains(self) }
 
   var isImported: Bool { publishes || hasTarget || [.unlike, .unshare, .delete, .accountDeleted].contains(self) }
 

@@ -18,6 +18,8 @@ package struct ColumnMeanings: Sendable {
 
     /// Whether the meaning is another than the name has by itself.
     var renames: Bool { !["", "?"].contains(meaning) && ColumnNames.plain(meaning) != ColumnNames.plain(column) }
+    var isCorrection: Bool { renames && meaning != "ignore" || !publicValues.isEmpty }
+    var hidesRows: Bool { ColumnNames.usual[meaning]?.column.isMark == true }
   }
 
   var entries: [Entry] = []
@@ -36,15 +38,30 @@ package struct ColumnMeanings: Sendable {
     return options
   }
 
-  /// Names the corrections that had no effect, which may be mistyped.
-  func notes(onUnusedIn files: [ImportFile]) -> [String] {
-    var unused = Set(entries.indices.filter { entries[$0].renames || !entries[$0].publicValues.isEmpty })
-    for file in files {
-      let keys = Set(file.columns.all.map(\.key))
-      unused.subtract(places(for: file.source.name).filter { keys.contains(ColumnNames.plain(entries[$0].column)) })
-    }
-    return unused.sorted().map { entries[$0] }.map {
-      "--columns: this import has no \($0.file.isEmpty ? "file" : $0.file) with a column \(Mistake.quoted($0.column))"
+  /// Asks about lines that miss their file or column, as after a rename. Their rows would be published unfiltered.
+  func questions(about files: [ImportFile], allowsPartial: Bool) -> [ImportPlan.Question] {
+    entries.indices.filter { entries[$0].isCorrection || entries[$0].hidesRows }.compactMap { index in
+      let entry = entries[index]
+      let column = Mistake.quoted(entry.column)
+      let key = ColumnNames.plain(entry.column)
+      let holders = files.filter { file in file.columns.all.contains { $0.key == key } }
+      let siblings = holders.filter { $0.columns.usualType == FileName(entry.file).type }
+      let unexplained = siblings.first { file in
+        !places(for: file.source.name).contains { ColumnNames.plain(entries[$0].column) == key }
+      }
+      if entry.isCorrection, let file = unexplained {
+        return ImportPlan.Question(
+          file: file.source.name,
+          text: "--columns explains \(column) for \(entry.file), but not for this file. "
+            + "Add a line for it, or leave “file” empty so that the line applies to all files")
+      }
+      let isUsed = holders.contains { places(for: $0.source.name).contains(index) }
+      guard !isUsed, !allowsPartial, entry.isCorrection || siblings.isEmpty else { return nil }
+      return ImportPlan.Question(
+        file: "--columns",
+        text: "this import has no \(entry.file.isEmpty ? "file" : entry.file) with a column \(column). "
+          + "Correct or remove that line",
+        answers: [.allowPartial(if: "it is about another part of the export")])
     }
   }
 

@@ -21,6 +21,8 @@ public final class HistoryImport {
     public var notes: [String] = []
     /// The number of events that are left out, because their account or post was deleted on the platform.
     package var outdated = 0
+    /// Whether the events end likes and follows that the export has withdrawn.
+    var isWithdrawal = false
 
     mutating func add(_ new: [Event]) { events += new.map { ($0, $0.json) } }
 
@@ -82,7 +84,9 @@ public final class HistoryImport {
       try ledger.file.transaction {
         if try !step(&output) { steps.removeFirst() }
         output.add(try edits?.take() ?? [])
-        output.add(try output.events.compactMap { try ledger.privateUsers.consent(to: $0.event) })
+        let isWithdrawal = output.isWithdrawal
+        output.add(
+          try output.events.compactMap { try ledger.privateUsers.consent(to: $0.event, isWithdrawal: isWithdrawal) })
         let count = output.events.count
         try output.events.removeAll { try ledger.deletions.outdate($0.event) }
         output.outdated = count - output.events.count
@@ -110,17 +114,18 @@ public final class HistoryImport {
     }
     plan.questions += files.compactMap { $0.questionAboutUserID(among: files) }
     for (file, summary) in zip(files, plan.files) { plan.meanings.add(file.columns, summary, plan.questions) }
-    plan.notes += options.meanings.notes(onUnusedIn: files)
-    let ruled = Set(files.flatMap(\.columns.ruled).map(\.key))
-    for rule in options.publicValues where !ruled.contains(rule.column) {
-      plan.notes.append("--public: no file has a column \(Mistake.quoted(rule.column))")
+    if plan.questions.isEmpty {
+      let check = CompletenessCheck(files: files, emptyFiles: plan.emptyFiles, ledger: ledger, options: options)
+      plan.questions = try check.questions()
     }
+    plan.keptHidden = try ledger.keptHiddenCount()
     // Mentions in posts need the handles.
     return files.filter { $0.columns.usualType == .profile } + files.filter { $0.columns.usualType != .profile }
   }
 
   private func prepareSteps(_ files: [ImportFile], _ options: ImportOptions) throws {
     let undone = try UndoneBonds(ledger.file)
+    if options.removesMissingFollowers { try ledger.missingFollowers.remove(through: undone) }
     let edits = try LaterEdits(ledger, options.platform)
     self.edits = edits
     // A user's events stay in their order. So all that hides comes first, and a lock ends last.
@@ -141,7 +146,11 @@ public final class HistoryImport {
       addStep(reading: file, namesMistakes: true) { try conversion.convert($0, file: number, line: $1, into: &$2) }
     }
     steps.append { try conversion.convertWaiting(into: &$0) }
-    addStep(writing: undone.next)
+    steps.append { output in
+      output.isWithdrawal = true
+      output.add(try undone.next())
+      return !output.events.isEmpty
+    }
     addStep(writing: ledger.privateUsers.nextUnlocks)
     steps.append { output in
       if let note = try edits.noteOnMissingRows() { output.notes.append(note) }

@@ -10,10 +10,14 @@ final class ImportFile {
   private var times: TimeReader
   private(set) var isJSON = false
   private(set) var hasMarks = false
+  private(set) var types: Set<EventType> = []
+  private(set) var end = FileEnd.complete
   /// Whether one of its comments has a `post_id`. Otherwise their `parent_id` means a post.
   private(set) var namesPosts = false
   /// Whether one of them has no `parent_id`. Otherwise those on a post have the post there.
   private(set) var omitsParents = false
+  /// Whether it has a column for that.
+  private(set) var namesParents = false
   /// Whether a row without attachments means that its post has none. JSON leaves empty members out.
   private(set) var statesAttachments = false
   private var secondUserID: FileColumn?
@@ -35,7 +39,6 @@ final class ImportFile {
   /// Reads all rows. The ledger learns the handles, and the hidden users and posts.
   func survey(into plan: inout ImportPlan, _ ledger: Ledger, among others: [FileName]) throws {
     var (survey, reader) = try read(ledger)
-    isJSON = reader.evidence.isJSON
     // An object that lacks a member has `NULL` there. That is known only once another object has had the member.
     if isJSON, !columns.ruled.isEmpty { (survey, reader) = try read(ledger) }
     statesAttachments = isJSON || columns.all.contains { $0.place?.column == .attachments }
@@ -74,7 +77,10 @@ final class ImportFile {
   private func read(_ ledger: Ledger) throws -> (FileSurvey, RowReader) {
     var survey = FileSurvey(source.name, columns)
     let reader = reader()
+    var last: Result<[Field], Mistake>?
     while let rows = try reader.next() {
+      isJSON = reader.evidence.isJSON
+      last = rows.last?.fields ?? last
       for (line, found) in rows {
         do {
           var fields = try found.get()
@@ -84,10 +90,35 @@ final class ImportFile {
         } catch let mistake as Mistake { survey.addBroken(line: line, mistake) }
       }
     }
+    if reader.evidence.hasOpenArray {
+      end = .open
+    } else if !layout.endsWithLineBreak, let last {
+      end = judgeEnd(unterminated: last)
+    }
     return (survey, reader)
   }
 
+  private func judgeEnd(unterminated line: Result<[Field], Mistake>) -> FileEnd {
+    guard var fields = try? line.get(), let row = try? columns.row(&fields) else {
+      // The line is rejected, but more may be missing.
+      return columns.usualType?.protects == false ? .complete : .open
+    }
+    return isJSON ? .complete : FileEnd(unterminated: row, fields, columns)
+  }
+
+  /// Throws if a row that protects somebody would be rejected.
+  private func checkProtection(_ row: Row) throws(Mistake) {
+    guard let type = row.type, type.protects, type.hasTarget, row.mark == nil else { return }
+    do throws(Mistake) { _ = try Draft(row, in: self).event(EventID(atLeast: 0), about: nil) } catch {
+      var mistake = error
+      mistake.typeName = type.rawValue
+      throw mistake
+    }
+  }
+
   private func learn(from row: Row, _ fields: [Field], _ ledger: Ledger) throws {
+    if let type = row.type { types.insert(type) }
+    try checkProtection(row)
     // A time that begins with its year says nothing about the order of day and month.
     if let time = Draft.time(of: row), !time.utf8.prefix(4).allSatisfy({ (48...57).contains($0) }) {
       _ = try? times.milliseconds(time)
@@ -95,14 +126,21 @@ final class ImportFile {
     if row.type == .comment, row[.post] != nil {
       namesPosts = true
       omitsParents = omitsParents || row[.parent] == nil
+      namesParents = namesParents || row.has(.parent)
     }
     try learnPrivacy(from: row, fields, ledger)
     if let mark = row.mark {
       hasMarks = true
-      if let (id, kind) = try Draft.ownID(of: row) { try ledger.hide(id, kind) }
+      if let (id, kind) = try Draft.ownID(of: row) {
+        try ledger.hide(id, kind)
+        if mark.weight > .doubtful { try ledger.noteMark(of: id, kind, exported: exported) }
+      }
       if row.type == .profile { try hide(Draft.actor(of: row), by: mark, ledger) }
       if let user = row.user(describedBy: mark.column) { try hide(user, by: mark, ledger) }
     } else if row.type?.publishes == true {
+      if let (id, kind) = try? Draft.ownID(of: row), try ledger.hasMark(of: id, kind, newerThan: exported) {
+        try ledger.hide(id, kind)
+      }
       for field in fields where field.column.person != nil && field.column.canMark {
         if let user = row.user(describedBy: field.column) {
           try show(user, by: [field], ledger)
@@ -111,6 +149,7 @@ final class ImportFile {
     }
     guard row.type == .profile, let user = try? Draft.actor(of: row) else { return }
     if let handle = row[.handle] { try ledger.add(handle: handle, of: user, isDeleted: row.mark?.weight == .deleted) }
+    try ledger.roster.add(user, fields, in: self)
     try ProfileParts.note(row, of: user, in: ledger.file)
     if row.mark == nil { try show(user, by: fields, ledger) }
   }
@@ -129,9 +168,13 @@ final class ImportFile {
   }
 
   private func mayPublish(_ user: UserID, _ ledger: Ledger) throws -> Bool {
-    guard try ledger.hasMark(of: user, newerThan: exported) else { return true }
-    isOutdated = true
-    return false
+    if try ledger.hasMark(of: user, newerThan: exported) {
+      isOutdated = true
+      return false
+    }
+    // A file's time proves nothing: copying renews it, and the ledger may be lost.
+    if !columns.options.allowsPublishing { try ledger.keepHidden(user) }
+    return columns.options.allowsPublishing
   }
 
   private func learnPrivacy(from row: Row, _ fields: [Field], _ ledger: Ledger) throws {

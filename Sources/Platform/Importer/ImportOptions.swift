@@ -40,6 +40,12 @@ public struct ImportOptions: Sendable {
   public var isDryRun = false
   /// Unix milliseconds. Later times are rejected.
   public var now: Int64
+  /// Whether the files are known to be only a part of the export, so that a missing row hides nothing.
+  package var allowsPartial = false
+  /// Whether the files may unlock or unsuspend an account that an earlier import has hidden.
+  package var allowsPublishing = false
+  /// Whether an imported follower of a private account is removed if the files no longer have the follow.
+  package var removesMissingFollowers = false
   package var platform = PlatformState()
   package var meanings = ColumnMeanings()
   private(set) var publicValues: [PublicValues] = []

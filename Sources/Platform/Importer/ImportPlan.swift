@@ -21,8 +21,13 @@ public struct ImportPlan: Sendable {
 
   public struct Answer: Sendable {
     public var option: String
+    /// Empty for a flag.
     public var value: String
     public var meaning: String
+
+    static func allowPartial(if meaning: String) -> Answer {
+      Answer(option: "allow-partial", value: "", meaning: meaning)
+    }
   }
 
   public var files: [File] = []
@@ -30,5 +35,7 @@ public struct ImportPlan: Sendable {
   public var questions: [Question] = []
   /// What people should know about how the files are read.
   public var notes: [String] = []
+  /// The number of accounts that stay locked or suspended only because `allowsPublishing` is not set.
+  package var keptHidden = 0
   package var meanings = ColumnMeanings()
 }

@@ -15,6 +15,8 @@ package struct PlatformState: Sendable {
   package var eachRuling: @Sendable ((Event) -> Void) -> Void = { _ in }
   /// Calls its argument with every locked account, and the id of its `lock`.
   package var eachLock: @Sendable (((user: UserID, id: EventID)) -> Void) -> Void = { _ in }
+  /// Calls its argument with every `accept_follower` that is in effect.
+  package var eachAcceptance: @Sendable ((Event) -> Void) -> Void = { _ in }
   /// Whether a user has a profile, a post or a bond.
   package var isActive: @Sendable (UserID) throws -> Bool = { _ in false }
   package var contents: @Sendable ([PostID]) throws -> [PostID: Content] = { _ in [:] }

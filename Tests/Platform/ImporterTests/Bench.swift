@@ -14,6 +14,13 @@ final class Bench {
   /// The last import's events in the order of the log.
   private(set) var log: [Event] = []
 
+  /// Most tests have only the rows that they are about, and may undo their own earlier imports. With `isStrict`, the
+  /// options are the command's defaults.
+  init(isStrict: Bool = false) {
+    options.allowsPartial = !isStrict
+    options.allowsPublishing = !isStrict
+  }
+
   deinit { for end in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: path + end) } }
 
   var answers: [String] { plan.questions.flatMap(\.answers).map(\.value) }
@@ -37,6 +44,7 @@ final class Bench {
   /// Lets the platform have these events of earlier imports.
   func store(_ events: [Event]) {
     options.platform.eachRuling = { take in events.filter { $0.ruling != nil }.forEach(take) }
+    options.platform.eachAcceptance = { take in events.filter { $0.type == .acceptFollower }.forEach(take) }
     options.platform.eachLock = { take in
       for event in events where event.type == .lock { take((event.user, event.id)) }
     }

@@ -3,7 +3,7 @@ import Testing
 
 @testable import Importer
 
-private func meanings(_ table: String) throws -> ColumnMeanings {
+func meanings(_ table: String) throws -> ColumnMeanings {
   try ColumnMeanings(table: ImportSource(name: "columns.csv") { Array(table.utf8.dropFirst($0)) })
 }
 

@@ -63,8 +63,15 @@ final class Conversion {
       let id = try id(of: draft, row, in: file)
       var about: PostID?
       if let reference = file.reference(of: draft) {
-        about = try post(reference, for: draft)
+        // A table that has `parent_id` for comments never means one by `post_id`.
+        let isExact = row.type == .comment && reference.column == .post && file.omitsParents && file.namesParents
+        about = try post(reference, for: draft, inBothTables: !isExact)
         if about == nil, let thread = try thread(ofOrphan: draft) {
+          guard file.columns.options.allowsPartial else {
+            throw Mistake(
+              "no file has the comment \(Mistake.quoted(reference.id)), which may be hidden. "
+                + "To put this reply below its post, add --allow-partial")
+          }
           about = thread
           output.notes.append(
             "\(file.source.name): line \(line): no file has the comment \(Mistake.quoted(reference.id)), so this reply stands below its post"
@@ -144,19 +151,24 @@ final class Conversion {
       throw Mistake("the user is marked as deleted, banned or hidden, so this is left out", isHidden: true)
     }
     if draft.type != .profile { try requireKnown(draft.user, "this user") }
-    if draft.type == .follow, let target = draft.target.flatMap({ UserID($0) }) {
+    if let target = draft.followed {
       if try ledger.hiddenUsers.has(target) {
         throw Mistake("the followed user is marked as deleted, banned or hidden, so this is left out", isHidden: true)
       }
       try requireKnown(target, "the followed user")
     }
     if let (id, kind) = draft.own, try ledger.isHidden(id, kind) {
-      throw Mistake("id: another row with \(Mistake.quoted(id)) is hidden", isHidden: true)
+      throw Mistake("id: another row with \(Mistake.quoted(id)) is hidden, here or in a newer file", isHidden: true)
     }
     return draft
   }
 
   private func requireKnown(_ user: UserID, _ name: String) throws {
+    if let source = try ledger.roster.source(lacking: user) {
+      throw Mistake(
+        "\(source) has no row for \(name), who may be private or banned. "
+          + "If users without a row are public, add --allow-partial")
+    }
     guard lacksHiddenUsers, try !ledger.isKnown(user) else { return }
     throw Mistake(
       "an earlier import may have hidden \(name), and its import.db is missing. "
@@ -180,7 +192,7 @@ final class Conversion {
   }
 
   /// Nil if it has not been imported so far. Throws if it is hidden.
-  private func post(_ reference: Draft.Reference, for draft: Draft) throws -> PostID? {
+  private func post(_ reference: Draft.Reference, for draft: Draft, inBothTables: Bool) throws -> PostID? {
     let id = reference.id
     let kind = reference.kind
     var hidden: Mistake {
@@ -189,7 +201,7 @@ final class Conversion {
     var found = try ledger.post(id, kind) ?? PostID(id)
     if found != nil, !draft.type.publishes { return found }
     if try ledger.isHidden(id, kind) { throw hidden }
-    if found == nil, round == .otherTable, try !ledger.wasRejected(id, kind),
+    if found == nil, inBothTables, round == .otherTable, try !ledger.wasRejected(id, kind),
       draft.parent == nil || draft.about?.id == id
     {
       found = try ledger.post(id, kind == .post ? .comment : .post)
@@ -211,7 +223,7 @@ final class Conversion {
     guard round == .otherTable, let parent = draft.parent, let about = draft.about,
       try !ledger.wasRejected(parent, .comment)
     else { return nil }
-    return try post(about, for: draft)
+    return try post(about, for: draft, inBothTables: true)
   }
 
   /// Nil if the row has nothing to store.

@@ -131,6 +131,9 @@ struct Draft {
   /// Beside a follower and without a target, the user is the one who is followed.
   var target: String? { row[.target] ?? (row[.follower] == nil ? nil : row[.user]) }
 
+  /// Nil unless it is a follow.
+  var followed: UserID? { type == .follow ? try? Self.user(target, "target_id") : nil }
+
   /// The row's time as it is written.
   static func time(of row: Row) -> String? {
     guard let date = row[.date] else { return row[.time] }
@@ -144,21 +147,31 @@ struct Draft {
   /// The same row always gets the same id, so a second import changes nothing. `milliseconds` is nil without a time.
   func id(at milliseconds: Int64?) -> EventID {
     if let id = row[.id].flatMap({ EventID($0) }), id.milliseconds == milliseconds ?? id.milliseconds { return id }
-    var first = ContentHash()
-    var second = ContentHash()
-    second.add(1)
-    for part in [type.rawValue, user.description, own?.id, about?.id, target, own == nil ? hashedText : nil] {
-      first.add((part ?? "").utf8)
-      first.add(0xff)
-      second.add(first.value >> 32)
-    }
     // Posts with one time are in the order of their numbers.
     guard let own, let number = UInt64(own.id) else {
-      return EventID(milliseconds: milliseconds ?? 0, random: (second.value >> 40, first.value))
+      let parts = [type.rawValue, user.description, own?.id, about?.id, target, own == nil ? hashedText : nil]
+      return Self.id(hashing: parts, at: milliseconds ?? 0)
     }
     let padding = UInt64(min(own.id.utf8.prefix { $0 == 48 }.count, 255))
     return EventID(
       milliseconds: milliseconds ?? 0, random: (padding << 3 | UInt64(own.kind.rawValue) << 2 | number >> 62, number))
+  }
+
+  /// The id that a row with this follow gets.
+  static func id(ofFollowBy user: UserID, of target: UserID, at milliseconds: Int64) -> EventID {
+    id(hashing: [EventType.follow.rawValue, user.description, nil, nil, target.description, nil], at: milliseconds)
+  }
+
+  private static func id(hashing parts: [String?], at milliseconds: Int64) -> EventID {
+    var first = ContentHash()
+    var second = ContentHash()
+    second.add(1)
+    for part in parts {
+      first.add((part ?? "").utf8)
+      first.add(0xff)
+      second.add(first.value >> 32)
+    }
+    return EventID(milliseconds: milliseconds, random: (second.value >> 40, first.value))
   }
 
   /// Ids must not depend on a table's line breaks, nor on whether a title was imported.

@@ -11,9 +11,12 @@ final class Ledger {
   let deletions: PlatformDeletions
   let hiddenUsers: HiddenUsers
   let privateUsers: PrivateUsers
+  let roster: UserRoster
+  let missingFollowers: MissingFollowers
   /// Most imports hide nothing, and then need no look-ups.
   private var hasHiddenPosts = false
   private var hasDeletedPosts: Bool
+  private let hasMarkedPosts: Bool
   /// They spare most events a write.
   private var recentMembers: Set<UserID> = []
 
@@ -22,6 +25,9 @@ final class Ledger {
     deletions = try PlatformDeletions(file, each: options.platform.eachDeletion)
     hiddenUsers = try HiddenUsers(file, options)
     privateUsers = try PrivateUsers(file, options.platform)
+    roster = try UserRoster(file)
+    missingFollowers = try MissingFollowers(file)
+    hasMarkedPosts = try file.has("SELECT 1 FROM marked_post")
     hasDeletedPosts = try file.has("SELECT 1 FROM deleted")
   }
 
@@ -39,7 +45,24 @@ final class Ledger {
     try file.has("SELECT 1 FROM marked_user WHERE id = ? AND exported > ?", user.description, number: exported)
   }
 
+  func keepHidden(_ user: UserID) throws {
+    try file.run("INSERT OR IGNORE INTO kept_hidden VALUES (?)", user.description)
+  }
+  func keptHiddenCount() throws -> Int { try file.run("SELECT count(*) FROM kept_hidden").flatMap { Int($0) } ?? 0 }
+
   // MARK: - Posts
+
+  /// Remembers the time of the newest file that hides a post.
+  func noteMark(of appID: String, _ kind: Kind, exported: Int64) throws {
+    try file.run(
+      "INSERT INTO marked_post VALUES (?1, ?2) ON CONFLICT DO UPDATE SET exported = max(exported, ?2)",
+      "\(kind.rawValue) \(appID)", number: exported)
+  }
+
+  func hasMark(of appID: String, _ kind: Kind, newerThan exported: Int64) throws -> Bool {
+    let sql: StaticString = "SELECT 1 FROM marked_post WHERE key = ? AND exported > ?"
+    return try hasMarkedPosts && file.has(sql, "\(kind.rawValue) \(appID)", number: exported)
+  }
 
   func post(_ appID: String, _ kind: Kind) throws -> PostID? {
     try file.run("SELECT id FROM post WHERE app_id = ? AND kind = ?", appID, number: kind.rawValue).flatMap {

@@ -9,7 +9,7 @@ import Social
 final class PrivateUsers {
   private let file: LedgerFile
   /// Most imports meet none, and then need no look-ups.
-  private var isEmpty: Bool
+  private(set) var isEmpty: Bool
   /// The last user whose lock was returned.
   private var position = ""
 
@@ -128,10 +128,11 @@ final class PrivateUsers {
   }
 
   /// The owner's side of a follow or an unfollow of a private account. It has the same time, so a follower whom the owner
-  /// has removed on the platform stays removed.
-  func consent(to event: Event) throws -> Event? {
+  /// has removed on the platform stays removed. A withdrawal is a millisecond later, so an older export cannot undo it.
+  func consent(to event: Event, isWithdrawal: Bool) throws -> Event? {
     guard event.type == .follow || event.type == .unfollow, let owner = event.other, try has(owner) else { return nil }
-    let id = EventID(milliseconds: event.id.milliseconds, random: (~event.id.bits.high, event.id.bits.low))
+    let time = event.id.milliseconds + (isWithdrawal ? 1 : 0)
+    let id = EventID(milliseconds: time, random: (~event.id.bits.high, event.id.bits.low))
     return .imported(id, owner, event.type == .follow ? .acceptFollower(event.user) : .removeFollower(event.user))
   }
 }

@@ -77,7 +77,7 @@ final class Withdrawal {
   private func opposite(of draft: Draft, _ mark: Mark) throws -> Event.Action? {
     switch draft.type {
     case .like: return try draft.about.flatMap { try ledger.post($0.id, $0.kind) }.map { .unlike($0) }
-    case .follow: return draft.target.flatMap { UserID($0) }.flatMap { $0 == draft.user ? nil : .unfollow($0) }
+    case .follow: return draft.followed.flatMap { $0 == draft.user ? nil : .unfollow($0) }
     case .profile:
       guard mark.weight == .deleted else {
         try ledger.hiddenUsers.confirm(draft.user)

@@ -26,10 +26,16 @@ struct FileSurvey {
   /// A column such as `account_id`, if a user has another value in it than the row's id.
   private(set) var secondUserID: FileColumn?
   private var firstBroken: (line: Int, reason: String)?
+  private var firstBrokenProtection: (line: Int, reason: String)?
+  /// Whether a row of an unknown or wrong type may be a hidden user or a block.
+  private var mayLoseProtection = false
+  private var contradiction: Mark?
 
   init(_ name: String, _ columns: FileColumns) { (self.name, self.columns) = (name, columns) }
 
   mutating func add(_ row: Row, _ fields: [Field]) {
+    if row.mark?.contradictsRule == true { contradiction = contradiction ?? row.mark }
+    if !mayLoseProtection { mayLoseProtection = isMistyped(row, fields) }
     guard let type = row.type else {
       hasRowsWithoutType = hasRowsWithoutType || row[.type] == nil
       if columns.usualType == .profile { unknownKindOfUser = unknownKindOfUser ?? row[.type] }
@@ -65,11 +71,23 @@ struct FileSurvey {
 
   /// Notes a line of which not even the user can be read.
   mutating func addBroken(line: Int, _ mistake: Mistake) {
+    if let type = columns.type(named: mistake.typeName), type.protects, type != .profile {
+      firstBrokenProtection = firstBrokenProtection ?? (line, mistake.reason)
+    }
     if let type = mistake.typeName.flatMap(Draft.type) {
       guard type == .profile else { return }
       mayHideUsers = true
     }
     firstBroken = firstBroken ?? (line, mistake.reason)
+  }
+
+  private func isMistyped(_ row: Row, _ fields: [Field]) -> Bool {
+    guard row.type?.protects != true, row[.text] == nil, row[.post] == nil, row[.comment] == nil else { return false }
+    guard row.type != nil else { return row[.type] == nil || fields.contains(where: \.column.canMark) }
+    // A deleted post may have nothing but its id and its author.
+    let isContent = [Column.text, .title, .attachments, .post, .shared, .target, .follower].contains(where: row.has)
+    guard !isContent, row[.type] == nil, columns.givenType == nil, let mark = row.mark else { return false }
+    return mark.weight != .deleted || row.has(.handle) || row.has(.name)
   }
 
   private func isSecondID(_ field: Field, in row: Row) -> Bool {
@@ -127,8 +145,38 @@ struct FileSurvey {
   func questions(among others: [FileName]) -> [ImportPlan.Question] {
     let aboutColumns = sortedTables.flatMap { type, table in columns.all.compactMap { question(about: $0, type, table) }
     }
-    return [questionAboutName(among: others), questionAboutKindOfUser, questionAboutBrokenUser].compactMap(\.self)
-      + aboutColumns
+    let aboutFile = [
+      questionAboutName(among: others), questionAboutKindOfUser ?? questionAboutType, questionAboutBrokenUser,
+      questionAboutBrokenProtection, questionAboutContradiction,
+    ]
+    return aboutFile.compactMap(\.self) + aboutColumns
+  }
+
+  private var questionAboutType: ImportPlan.Question? {
+    guard mayLoseProtection, FileName(name).hidingWord == nil else { return nil }
+    let hasTarget = columns.all.contains { $0.place?.column == .target }
+    let types: [EventType?] = hasTarget ? [.block, .mute, .follow] : [.profile, columns.usualType]
+    return ImportPlan.Question(
+      file: name, text: "the type of some rows is unclear, and they may hide others",
+      answers: types.compactMap { $0?.rowName }.map {
+        .init(option: "type", value: "\(name)=\($0)", meaning: "they are \($0)s")
+      })
+  }
+
+  private var questionAboutBrokenProtection: ImportPlan.Question? {
+    firstBrokenProtection.map { line, reason in
+      ImportPlan.Question(
+        file: name, text: "line \(line) may be a block or a deletion, so it must be corrected or removed: \(reason)")
+    }
+  }
+
+  private var questionAboutContradiction: ImportPlan.Question? {
+    contradiction.map { mark in
+      ImportPlan.Question(
+        file: name,
+        text: "\(Mistake.quoted(mark.value)) in \(Mistake.quoted(mark.column.name)) means hidden, but is listed as "
+          + "public. Remove it from that list. To publish such rows, give the column the meaning “ignore”")
+    }
   }
 
   private func questionAboutName(among others: [FileName]) -> ImportPlan.Question? {

@@ -16,6 +16,8 @@ struct Mark {
   let weight: Weight
   let column: FileColumn
   let value: String
+  /// Whether `--public` names a value that the column's meaning hides.
+  private(set) var contradictsRule = false
 
   /// Nil if the field does not hide its row.
   init?(_ field: Field, of type: EventType) {
@@ -24,8 +26,15 @@ struct Mark {
     if type == .post, column.schedules, Vocabulary.looksLikeTime(value), column.isInTheFuture(value) {
       weight = .doubtful
     } else if type.publishes, let values = column.publicValues(for: type) {
-      guard !values.contains(value) else { return nil }
-      weight = .unlisted
+      guard values.contains(value) else {
+        weight = .unlisted
+        return
+      }
+      guard !field.isNested, column.place?.column.isMark == true,
+        let found = Self.weight(of: value, in: column, type), found >= .hidden || field.column.isDeclaredFlag
+      else { return nil }
+      weight = found
+      contradictsRule = true
     } else {
       guard !field.isNested, let found = Self.weight(of: value, in: column, type) else { return nil }
       // To leave out a block would show more, not less. Only one that was lifted stays out.

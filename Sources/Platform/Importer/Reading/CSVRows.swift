@@ -51,6 +51,9 @@ struct CSVRows: RowSplitter {
           used = count
           if layout.isOnTrial { evidence.add(cells, layout.dialect) }
           if layout.isOnTrial, count > lineEnd, areRowsWithTabs(rest[..<count]) { evidence.faults += 1 }
+          if !layout.isOnTrial, isDifferentHeader(cells) {
+            throw Mistake("line \(line) is a second header with other columns. Split the file there")
+          }
           if let fields = fields(cells) { take(line, fields) }
         default: take(line, .failure(Mistake("its quotes do not match. Inside a quoted field, write each quote twice")))
         }
@@ -115,6 +118,13 @@ struct CSVRows: RowSplitter {
     evidence.hasTabs = separator == 0x09
   }
 
+  /// The rows below it would be read with the wrong columns.
+  private func isDifferentHeader(_ cells: [CSVRecord.Cell]) -> Bool {
+    func isName(_ cell: CSVRecord.Cell) -> Bool { !cell.bytes.isEmpty && header.contains { $0.bytes == cell.bytes } }
+    guard cells.prefix(2).contains(where: isName), cells.map(\.bytes) != header.map(\.bytes) else { return false }
+    return Set(cells.filter(isName).map(\.bytes)).count > max(1, min(cells.count, header.count) / 2)
+  }
+
   // MARK: - Rows
 
   /// Whether each line is a row of its own. Then the quotes belong to two texts, and enclose nothing.
@@ -126,7 +136,7 @@ struct CSVRows: RowSplitter {
   private mutating func fields(_ cells: [CSVRecord.Cell]) -> Result<[Field], Mistake>? {
     let filled = cells.lastIndex { $0.bytes.contains { $0 > 0x20 } }
     guard let filled, cells != header, cells.count > 1 || !cells[0].bytes.elementsEqual(#"\."#.utf8) else { return nil }
-    guard filled < columns.count, cells.count > columns.lastIndex(where: { $0.place != nil }) ?? 0 else {
+    guard filled < columns.count, cells.count > columns.lastIndex(where: { $0.place != nil || $0.canMark }) ?? 0 else {
       let advice = cells.count > columns.count ? ". Put quotes around a text that has the separator" : ""
       return .failure(Mistake("it has \(cells.count) fields, but the header has \(columns.count)\(advice)"))
     }

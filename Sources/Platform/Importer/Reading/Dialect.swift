@@ -46,6 +46,8 @@ public enum Dialect: String, CaseIterable, Sendable {
   struct Evidence {
     var isJSON = false
     var hasTabs = false
+    /// Whether a JSON array has begun and not ended.
+    var hasOpenArray = false
     var hasQuotedHeader = false
     var nulls: Set<CSVRecord.Null> = []
     /// Weaker than `nulls`, because people may have written these.

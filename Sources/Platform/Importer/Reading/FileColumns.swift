@@ -48,6 +48,11 @@ final class FileColumn {
   var isWellKnown: Bool { isTimeOfPublication || place?.column.isMark == true }
   var canMark: Bool { !rules.isEmpty || isWellKnown }
 
+  /// Whether an option has given it a meaning such as `is_private`, in which any value that is not false may hide a row.
+  var isDeclaredFlag: Bool {
+    ColumnNames.usual[name] == nil && [.isPrivate, .withdrawn, .deleted].contains(place?.column)
+  }
+
   fileprivate func noteShown(_ field: Field) {
     hadPublicValue = true
     guard rules.isEmpty, !field.isNested, shownValues.count < 8 else { return }

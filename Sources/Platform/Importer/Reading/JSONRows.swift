@@ -34,6 +34,7 @@ struct JSONRows: RowSplitter {
     while start < text.count {
       if isSkipping && text[start] != 0x0a || text[start] <= 0x20 || !isByLine && "[],".utf8.contains(text[start]) {
         if text[start] == 0x0a { (line, isSkipping) = (line + 1, false) }
+        if !isByLine, "[]".utf8.contains(text[start]) { evidence.hasOpenArray = text[start] == UInt8(ascii: "[") }
         start += 1
         continue
       }

@@ -4,6 +4,7 @@ struct Layout {
   var returns = SavedFile.Returns.stay
   /// The names of the columns, if the file has none.
   var header: [String]?
+  private(set) var endsWithLineBreak = true
   /// The spellings of missing values outside of texts.
   var nulls: Set<CSVRecord.Null> = []
   /// Whether the file is read only to see how well the dialect fits.
@@ -24,6 +25,7 @@ struct Layout {
       file.text = []
     }
     guard signs.hasContent else { return nil }
+    endsWithLineBreak = signs.endsWithLineBreak
     header = options.headers[source.name]
     returns = signs.returns(hasHeader: header == nil)
     if let given = options.dialects[source.name] {
@@ -71,6 +73,8 @@ private struct Signs {
   private var beginsWithBareReturn = false
   private var isAfterBackslash = false
   private var previous: UInt8 = 0
+
+  var endsWithLineBreak: Bool { previous == 0x0a || previous == 0x0d }
 
   /// Without a header, the first carriage return may be in a text.
   func returns(hasHeader: Bool) -> SavedFile.Returns {

@@ -47,6 +47,15 @@ extension SocialReader {
     }
   }
 
+  /// Calls `take` with every `accept_follower` that is in effect.
+  package func eachAcceptance(_ take: (Event) -> Void) throws(DatabaseError) {
+    try view { view throws(DatabaseError) in
+      try view.rows.scan("SELECT user, id, target FROM bond WHERE kind = \(bond: .acceptance)") { row in
+        if let id = row.eventID(1) { take(Event(id: id, user: row.user(0), .acceptFollower(row.user(2)))) }
+      }
+    }
+  }
+
   package func isActive(_ user: UserID) throws(DatabaseError) -> Bool {
     try view { view throws(DatabaseError) in try !view.active(among: [user]).isEmpty }
   }

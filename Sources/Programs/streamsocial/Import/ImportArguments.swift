@@ -25,8 +25,17 @@ enum ImportArguments {
   )
   private static let columns = Option.text(
     "columns", "FILE", kind: .path, help: "The columns' meanings: a file from --write-columns, with your corrections")
+  private static let allowPartial = Option.flag(
+    "allow-partial", help: "The files are only a part of the export; users without a row count as public")
+  private static let allowPublish = Option.flag(
+    "allow-publish", help: "Unlock or unsuspend accounts that an earlier import hid, if the files show them as public")
+  private static let removeFollowers = Option.flag(
+    "remove-missing-followers", help: "Remove imported followers of private accounts whom the files no longer have")
 
-  static let specs = [columns.spec, type.spec, column.spec, open.spec, format.spec, header.spec, dates.spec, zone.spec]
+  static let specs = [
+    columns.spec, type.spec, column.spec, open.spec, format.spec, header.spec, dates.spec, zone.spec, allowPartial.spec,
+    allowPublish.spec, removeFollowers.spec,
+  ]
 
   static func options(_ arguments: Arguments) throws -> ImportOptions {
     var options = ImportOptions(now: WallClock.milliseconds)
@@ -39,6 +48,9 @@ enum ImportArguments {
     }
     options.dateOrder = DateOrder(rawValue: arguments[dates])
     options.zone = arguments[zone]
+    options.allowsPartial = arguments[allowPartial]
+    options.allowsPublishing = arguments[allowPublish]
+    options.removesMissingFollowers = arguments[removeFollowers]
     for pair in arguments[open] {
       let parts = pair.split(separator: "=", maxSplits: 1)
       guard parts.count == 2 else { throw UsageError("--public must be like visibility=0", path: arguments.path) }

@@ -31,7 +31,7 @@ enum ImportCommand {
         follow    user_id, target_id, created_at
 
       Shares, mutes and blocks work like likes and follows. The ids are the app's own, and rows may have any order.
-      All files are read first. If a column or a file's name may mean "hidden", nothing is stored until you explain it.
+      All files are read first. If a column may mean "hidden", or the export looks incomplete, nothing is stored.
       Hidden rows are left out. If an earlier import has published them, they are deleted, which cannot be undone.
       Private users get locked accounts, and banned ones are suspended. A changed text becomes an edit.
 
@@ -95,11 +95,17 @@ enum ImportCommand {
     }
     for line in plan.questions.flatMap(\.lines) + plan.emptyFiles.map({ "\($0): it is empty" }) { report.say(line) }
     if !plan.questions.isEmpty { report.say("Nothing was stored. Settle the points above, and run the command again.") }
+    if plan.questions.isEmpty, plan.keptHidden > 0 {
+      report.say(
+        "Accounts that stay locked or suspended, although the files show them as public: \(Text.grouped(plan.keptHidden)). "
+          + "If this is your newest export, publish them and all their posts with --allow-publish.")
+    }
     if !table.isEmpty {
       report.say(
         "Correct “meaning” and “public” in \(table). Then replace --write-columns with: --columns \(Shell.word(table))")
     }
-    return report.rejected == 0 && plan.questions.isEmpty && plan.emptyFiles.isEmpty ? .success : .failure
+    let isWhole = report.rejected == 0 && plan.keptHidden == 0 && plan.emptyFiles.isEmpty
+    return isWhole && plan.questions.isEmpty ? .success : .failure
   }
 
   /// An existing file may have the user's corrections, or be a part of the export.

@@ -107,7 +107,7 @@ final class ImportReport {
       "stored": stored.json, "types": .object(countsByType.map { ($0, $1.json) }), "searchable": isSearchable.json,
       "timelines_lack": lack.json, "rejected": rejected.json, "hidden": hidden.json, "rejections": .array(rejections),
       "files": .array(plan.files.map(\.json)), "questions": .array(plan.questions.map(\.json)),
-      "notes": plan.notes.json, "already_deleted": outdated.json,
+      "notes": plan.notes.json, "already_deleted": outdated.json, "kept_hidden": plan.keptHidden.json,
       "samples": .array(shown),
     ]
   }
@@ -133,7 +133,8 @@ extension ImportPlan.File {
 
 extension ImportPlan.Question {
   var lines: [String] {
-    ["\(file): \(text)"] + answers.map { "  If \($0.meaning), add: --\($0.option) \($0.pastedValue)" }
+    ["\(file): \(text)"]
+      + answers.map { "  If \($0.meaning), add: --\($0.option)" + ($0.value.isEmpty ? "" : " \($0.pastedValue)") }
   }
 
   var json: JSON {

@@ -30,6 +30,7 @@ final class ImportTarget: Sendable {
     state.eachImportedUser = { [self] take in attempt { try reader.eachImportedUser(take) } }
     state.eachRuling = { [self] take in attempt { try reader.eachImportedRuling(take) } }
     state.eachLock = { [self] take in attempt { try reader.eachLock(take) } }
+    state.eachAcceptance = { [self] take in attempt { try reader.eachAcceptance(take) } }
     state.isActive = { [self] user in try ask { try reader.isActive(user) } ?? false }
     state.contents = { [self] posts in try ask { try reader.contents(of: posts) } ?? [:] }
     return state
