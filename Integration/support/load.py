@@ -92,7 +92,8 @@ class Demo:
 def crowd(gateway_port: int, rate: int, seed: int = 1) -> Iterator[None]:
     """Simulated users who write through a gateway during the block."""
     gateway = f"http://127.0.0.1:{gateway_port}"
-    with background(PROGRAM, "traffic", "--gateway", gateway, "--rate", rate, "--seed", seed) as process:
+    options = ["--gateway", gateway, "--rate", rate, "--seed", seed, "--user-ids", "low"]
+    with background(PROGRAM, "traffic", *options) as process:
         yield
         if process.poll() is not None:
             raise Failure("`streamsocial traffic` has ended too early; see its message above")

@@ -46,15 +46,20 @@ struct Persona {
   }()
 
   private let number: Int
+  /// Beside real users, a handle must not be one of theirs: posts mention it.
+  private let handleSuffix: String
 
   /// `user` is at least 1.
-  init(_ user: UserID) { number = Int(user.number) }
+  init(_ user: UserID) {
+    number = SimulatedUsers.number(of: user)
+    handleSuffix = SimulatedUsers(containing: user) == .low ? "" : "_sim"
+  }
 
   private var names: Names { Self.communities[(number - 1) % Traffic.communityCount] }
   private var given: (written: String, handle: String) { names.given[number % names.given.count] }
 
   var language: Sentences { names.language }
-  var handle: String { "\(given.handle)\(number)" }
+  var handle: String { "\(given.handle)\(number)\(handleSuffix)" }
 
   var profile: [ProfileField: String] {
     let family = names.family[number % names.family.count]

@@ -15,6 +15,7 @@ public struct Traffic: Sendable {
   private static let source = Array("/streamsocial/traffic".utf8)
 
   private let random: RandomSource
+  private var userIDs = SimulatedUsers.low
   private let users: Zipf
   private let ages: Zipf
 
@@ -38,6 +39,13 @@ public struct Traffic: Sendable {
     random = RandomSource(seed: seed).stream("traffic")
     users = Zipf(count: Self.userCount)
     ages = Zipf(count: 1000)
+  }
+
+  /// The same traffic from the users of this range.
+  package func acting(as userIDs: SimulatedUsers) -> Traffic {
+    var traffic = self
+    traffic.userIDs = userIDs
+    return traffic
   }
 
   /// When event n is due, counted from the start.
@@ -68,9 +76,9 @@ public struct Traffic: Sendable {
     if sequence % Self.postInterval == 0 {
       let user = author(ofPost: sequence / Self.postInterval)
       event = Event(id: id, user: user, .post(text: Persona(user).language.post(&random)))
-      keyNumber = firstKey + Int(user.number)
+      keyNumber = firstKey + SimulatedUsers.number(of: user)
     } else {
-      let user = Self.user(rank: users.draw(using: &random))
+      let user = self.user(rank: users.draw(using: &random))
       let number = drawPost(before: sequence, for: user, &random)
       let post = PostID(author: author(ofPost: number), id: self.id(number * Self.postInterval))
       let point = random.next() % 100
@@ -79,7 +87,7 @@ public struct Traffic: Sendable {
         keyNumber = firstKey + Self.userCount + 1 + number
       } else if point < 92 {
         event = userAction(id, user, post, &random)
-        keyNumber = firstKey + Int(event.user.number)
+        keyNumber = firstKey + SimulatedUsers.number(of: event.user)
       } else {
         event = Event(id: id, user: .nobody, systemAction(&random))
         keyNumber = 0
@@ -103,21 +111,21 @@ public struct Traffic: Sendable {
   }
 
   /// The page's user is replaced by another one of the same community.
-  private static func user(rank: Int) -> UserID {
-    UserID(number: Int64(rank + 1 == pageUser ? rank + 1 + communityCount : rank + 1))
+  private func user(rank: Int) -> UserID {
+    userIDs.user(rank + 1 == Self.pageUser ? rank + 1 + Self.communityCount : rank + 1)
   }
 
   private func author(ofPost number: Int) -> UserID {
     var random = source(-1 - number)
     let rank = users.draw(using: &random)
-    return Self.user(rank: rank - rank % Self.communityCount + number % Self.communityCount)
+    return self.user(rank: rank - rank % Self.communityCount + number % Self.communityCount)
   }
 
   /// The number of an earlier post. It is mostly a recent one, and mostly from the user's community.
   private func drawPost(before sequence: Int, for user: UserID, _ random: inout RandomSource) -> Int {
     let number = (sequence - 1) / Self.postInterval - ages.draw(using: &random)
     guard random.next() % 5 > 0 else { return max(0, number) }
-    let distance = (number - Int(user.number - 1)) % Self.communityCount
+    let distance = (number - SimulatedUsers.number(of: user) + 1) % Self.communityCount
     return max(0, number - (distance < 0 ? distance + Self.communityCount : distance))
   }
 
@@ -132,7 +140,7 @@ public struct Traffic: Sendable {
   }
 
   private func userAction(_ id: EventID, _ user: UserID, _ post: PostID, _ random: inout RandomSource) -> Event {
-    let other = post.author == user ? Self.user(rank: Int(user.number) % Self.userCount) : post.author
+    let other = post.author == user ? self.user(rank: SimulatedUsers.number(of: user) % Self.userCount) : post.author
     let kinds = [
       ("like", 480), ("comment", 200), ("follow", 150), ("share", 110), ("unlike", 20), ("unfollow", 14), ("mute", 10),
       ("unmute", 5), ("delete", 10), ("account_deleted", 1), ("edit", 8), ("unshare", 5), ("block", 2), ("unblock", 1),
@@ -157,7 +165,7 @@ public struct Traffic: Sendable {
     case "profile": return Event(id: id, user: user, .profile(Persona(user).profile))
     default:
       // Select any user with the same probability, not mostly popular ones.
-      return Event(id: id, user: Self.user(rank: Int(random.next() % UInt64(Self.userCount))), .deleteAccount)
+      return Event(id: id, user: self.user(rank: Int(random.next() % UInt64(Self.userCount))), .deleteAccount)
     }
   }
 

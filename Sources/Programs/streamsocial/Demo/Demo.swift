@@ -13,6 +13,10 @@ enum Demo {
   static let rate = Option.integer("rate", in: 1...1_000_000, default: 10_000, help: "Events per second")
   static let duration = Option.integer("duration", in: 1...86_400, default: 60, help: "Seconds of traffic")
   static let seed = Option.integer("seed", default: 1, help: "The same seed gives the same events")
+  static let userIDs = Option.choice(
+    "user-ids", ["auto"] + SimulatedUsers.allCases.map(\.rawValue), default: "auto",
+    help: "Ids of the simulated users. low: from 1, overwriting real users with these ids; reserved: from 9000000000000001; "
+      + "auto: low only on a cluster without real users")
   static let kill = Option.text(
     "kill", KillTarget.words.joined(separator: "|"), default: "leader",
     help: "Which broker to kill after a third of the run; it restarts after two thirds")
@@ -50,7 +54,7 @@ enum Demo {
       """,
     options: SharedOptions.cluster + [
       SharedOptions.noSync.spec, SharedOptions.sync.spec,
-      SharedOptions.bootstrapServers.spec, rate.spec, duration.spec, seed.spec, kill.spec, fault.spec,
+      SharedOptions.bootstrapServers.spec, rate.spec, duration.spec, seed.spec, userIDs.spec, kill.spec, fault.spec,
       hotBroker.spec, partitions.spec, groups.spec, consumers.spec, keep.spec, transactions.spec, grow.spec,
       RegionsDemo.regions.spec, BucketDemo.bucket.spec, BucketDemo.keys.spec, SharedOptions.output.spec,
     ] + DashboardHost.local,
@@ -164,6 +168,7 @@ enum Demo {
     options.rate = arguments[rate]
     options.durationSeconds = arguments[duration]
     options.seed = UInt64(arguments[seed])
+    options.userIDs = SimulatedUsers(rawValue: arguments[userIDs])
     guard let kill = KillTarget(arguments[kill]) else {
       throw UsageError("--kill must be one of \(KillTarget.words.joined(separator: ", "))", path: arguments.path)
     }

@@ -19,11 +19,12 @@ enum TrafficCommand {
   static let command: Command = Command(
     "traffic", summary: "Simulate users who post, like, comment, share and follow",
     discussion: """
-      Sends events through the gateway, like the page: a failed event is sent again with the same id. Users have the
-      numbers 1 to 50,000, but never 7, as whom the page begins; those with low numbers are the most active. They are
-      invented, get names when they first act, and write in six languages.
+      Sends events through the gateway, like the page: a failed event is sent again with the same id. The 50,000
+      simulated users get names when they first act, and write in six languages. Their posts are public and stay. They
+      never act as a real user, or as user 7 of the web app. With another --gateway than that of --data-dir, real users
+      cannot be ruled out.
       """,
-    options: [gateway.spec, SharedOptions.dataDirectory.spec, rate.spec, duration.spec, Demo.seed.spec],
+    options: [gateway.spec, SharedOptions.dataDirectory.spec, rate.spec, duration.spec, Demo.seed.spec, Demo.userIDs.spec],
     examples: [
       Example("streamsocial traffic", "200 events a second until Ctrl-C"),
       Example("streamsocial traffic --rate 2000 --duration 60", "a busy minute"),
@@ -31,9 +32,11 @@ enum TrafficCommand {
   ) { arguments in
     let url = try await url(arguments)
     let seconds = arguments[duration]
+    let userIDs = await userIDs(behind: url, arguments)
     let now = WallClock.milliseconds
     let traffic = Traffic(
-      seed: UInt64(arguments[Demo.seed]), run: UInt64(clamping: now), startMilliseconds: now, rate: arguments[rate])
+      seed: UInt64(arguments[Demo.seed]), run: UInt64(clamping: now), startMilliseconds: now, rate: arguments[rate]
+    ).acting(as: userIDs)
     // The number of an event has 32 bits.
     let count = seconds == 0 ? Int(UInt32.max) : seconds * arguments[rate]
     let crowd = Crowd(traffic, count: count) { post($0, to: url) }
@@ -53,6 +56,16 @@ enum TrafficCommand {
     line.withLock { $0.clear() }
     Terminal.print("\(Text.grouped(total.kept)) events stored, \(Text.grouped(total.refused)) rejected by \(url)")
     return total.kept > 0 && total.refused == 0 ? .success : .failure
+  }
+
+  private static func userIDs(behind url: String, _ arguments: Arguments) async -> SimulatedUsers {
+    if let chosen = SimulatedUsers(rawValue: arguments[Demo.userIDs]) { return chosen }
+    let platform = await PlatformStatus.ofDirectory(arguments[SharedOptions.dataDirectory])
+    if platform?.url == url, let servers = platform?.bootstrapServers, await SimulatedUsers.safe(on: servers) == .low {
+      return .low
+    }
+    Terminal.printError("streamsocial: \(SimulatedUsers.reservedNote)")
+    return .reserved
   }
 
   private static func post(_ body: [UInt8], to url: String) -> Crowd.Reply {

@@ -33,7 +33,8 @@ public struct RegionsRun: Sendable {
     init(_ options: DemoOptions, _ counts: PartitionCounts, servers: String, events: Int) throws {
       let wall = WallClock.milliseconds
       traffic = Traffic(
-        seed: options.seed, run: UInt64(clamping: wall), startMilliseconds: wall, rate: options.rate, counts: counts)
+        seed: options.seed, run: UInt64(clamping: wall), startMilliseconds: wall, rate: options.rate, counts: counts
+      ).acting(as: options.userIDs ?? .low)
       producer = try Producer(
         bootstrapServers: servers, topics: SocialTopic.allCases.map(\.name), capacity: events,
         settings: [ClientSetting("linger.ms", "1")])
