@@ -71,7 +71,7 @@ def test_an_overloaded_webhook_does_not_count_as_away(start_gateway, tmp_path):
     assert status_of(gateway, 1, "alone") == 422
 
 
-def test_only_the_authorities_in_the_file_count_and_it_can_change(start_gateway, tmp_path):
+def test_a_private_ca_counts_once_the_file_has_it(start_gateway, tmp_path):
     trusted = certificate(tmp_path / "other.pem")
     gateway = start_gateway(trusted)
     assert status_of(gateway, 1, "alone") == 503 and "certificate" in gateway.log.read_text()

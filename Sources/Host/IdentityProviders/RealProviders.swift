@@ -29,7 +29,7 @@ extension WebRequest {
     self.init(url: url, patience: .milliseconds(access?.patienceMilliseconds ?? 5000))
     headers = ["User-Agent: streamsocial"]
     usesProxies = !url.isLoopbackURL
-    authorities = environmentVariable("SSL_CERT_FILE")
+    trustCertificateFileOfEnvironment()
     answerBytesMax = 1 << 20
     guard let path = access?.truststore, url.lowercased().hasPrefix("https:") else { return }
     guard let bytes = SmallFile.bytes(of: path) else {

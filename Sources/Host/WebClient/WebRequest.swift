@@ -37,6 +37,8 @@ package struct WebRequest: Sendable {
   package var bodyParts: [ArraySlice<UInt8>] = []
   /// A file with trusted certificates (PEM), instead of the system's.
   package var authorities: String?
+  /// Whether the system's directory of CAs counts beside that file.
+  private var keepsSystemDirectory = false
   /// The same as a text, which takes the place of that file.
   package var authoritiesText: String?
   /// Whether to use proxies from the environment, like curl (`https_proxy`, `no_proxy`).
@@ -49,6 +51,12 @@ package struct WebRequest: Sendable {
   package init(url: String, patience: Duration) {
     self.url = url
     self.patience = patience
+  }
+
+  /// Trusts the CAs in `SSL_CERT_FILE`. As in OpenSSL, those in the system's directory stay trusted.
+  package mutating func trustCertificateFileOfEnvironment() {
+    authorities = environmentVariable("SSL_CERT_FILE")
+    keepsSystemDirectory = true
   }
 
   private struct Received {
@@ -74,7 +82,8 @@ package struct WebRequest: Sendable {
     received.answer.body.reserveCapacity(answerBytesExpected)
     let parts = BodyParts(bodyParts)
     let isEncrypted = url.prefix(6).lowercased() == "https:"
-    let trusted = isEncrypted ? connections.authorities?.store(of: authorities, for: handle) : nil
+    let trusted =
+      isEncrypted ? connections.authorities?.store(of: authorities, withSystem: keepsSystemDirectory, for: handle) : nil
     defer { withExtendedLifetime((parts, trusted)) {} }
     var message = [CChar](repeating: 0, count: Int(CURL_ERROR_SIZE))
     let code = (body ?? []).withUnsafeBytes { body in
@@ -129,7 +138,7 @@ package struct WebRequest: Sendable {
       }
     } else if let authorities {
       codes.append(ccurl_set_text(curl, handle, CURLOPT_CAINFO, authorities))
-      codes.append(ccurl_set_pointer(curl, handle, CURLOPT_CAPATH, nil))
+      if !keepsSystemDirectory { codes.append(ccurl_set_pointer(curl, handle, CURLOPT_CAPATH, nil)) }
     }
     return codes
   }

@@ -41,7 +41,7 @@ final class WebhookCalls: Sendable {
     connections = WebConnections(sharingAuthorities: say)
     var request = WebRequest(url: url, patience: .seconds(Self.timeoutSeconds))
     request.usesProxies = !url.isLoopbackURL
-    request.authorities = environmentVariable("SSL_CERT_FILE")
+    request.trustCertificateFileOfEnvironment()
     blankRequest = request
   }
 
