@@ -67,7 +67,8 @@ int32_t cicu_transliterate(const void *rules, uint16_t *text, int32_t count, int
 void *cicu_open_spoof_checker(void) {
   UErrorCode error = U_ZERO_ERROR;
   USpoofChecker *checker = uspoof_open(&error);
-  uspoof_setChecks(checker, USPOOF_INVISIBLE | USPOOF_HIDDEN_OVERLAY, &error);
+  uspoof_setChecks(checker, USPOOF_INVISIBLE | USPOOF_HIDDEN_OVERLAY | USPOOF_RESTRICTION_LEVEL, &error);
+  if (U_SUCCESS(error)) uspoof_setRestrictionLevel(checker, USPOOF_MODERATELY_RESTRICTIVE);
   return checker;
 }
 
@@ -79,7 +80,12 @@ int32_t cicu_skeleton(const void *checker, const uint16_t *text, int32_t count, 
 
 bool cicu_has_hidden_mark(const void *checker, const uint16_t *text, int32_t count) {
   UErrorCode error = U_ZERO_ERROR;
-  return uspoof_check2(checker, text, count, NULL, &error) != 0;
+  return uspoof_check2(checker, text, count, NULL, &error) & (USPOOF_INVISIBLE | USPOOF_HIDDEN_OVERLAY);
+}
+
+bool cicu_mixes_scripts(const void *checker, const uint16_t *text, int32_t count) {
+  UErrorCode error = U_ZERO_ERROR;
+  return uspoof_check2(checker, text, count, NULL, &error) & USPOOF_RESTRICTION_LEVEL;
 }
 
 void *cicu_open_calendar(const uint16_t *zone, int32_t count) {

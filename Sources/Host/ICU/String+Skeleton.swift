@@ -16,6 +16,11 @@ extension String {
     }
   }
 
+  /// Whether it fails that standard's level "moderately restrictive", as Latin with Cyrillic or Greek does.
+  package var mixesScripts: Bool {
+    cicu_mixes_scripts(Self.spoofChecker, Array(utf16), Int32(clamping: utf16.count))
+  }
+
   /// Whether it has a mark that readers cannot see: the same accent twice, or a dot on an `i`.
   package var hasHiddenMark: Bool {
     cicu_has_hidden_mark(Self.spoofChecker, Array(utf16), Int32(clamping: utf16.count))

@@ -28,6 +28,8 @@ extension HandleFacts {
       return .invalid("handle", "has a blank, a control sign or another sign that readers cannot see; leave it out")
     }
     switch objection(to: Handle(text), by: event.user, now: now) {
+    case nil where Appearance.mixesScripts(text):
+      return .invalid("handle", "mixes alphabets, such as Latin and Cyrillic, in one word; separate them with _")
     case nil: return nil
     case .imitates: return Self.taken("another user has this handle, or one that looks like it")
     // The app's server may pass a handle on, as when its owner moves to a new account.

@@ -2,6 +2,9 @@ import ICU
 
 /// How a handle looks to a reader.
 package enum Appearance {
+  /// ICU's major version. Another one may give a handle other forms.
+  package static let version = String(UnicodeLibrary.version.prefix { $0 != "." })
+
   /// The one or two forms of a handle. Handles that share a form can be taken for each other.
   ///
   /// Both the written and the lower case count: `paypaI` looks like `paypal`, and is also the handle `paypai`.
@@ -44,6 +47,11 @@ package enum Appearance {
       previous = scalar
     }
     return !handle.hasHiddenMark
+  }
+
+  /// Whether one word of a handle mixes alphabets with similar letters. ICU's confusables lack many such pairs.
+  package static func mixesScripts(_ handle: String) -> Bool {
+    handle.caseFolded.split(whereSeparator: \.isPunctuation).contains { String($0).mixesScripts }
   }
 
   /// Symbols that are drawn as nothing: the empty Braille cell, the place of an object, and the empty head of a note.

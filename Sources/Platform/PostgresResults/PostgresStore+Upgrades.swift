@@ -9,7 +9,7 @@ extension PostgresStore {
   func addTables(to generation: PostgresGeneration) throws(DatabaseError) {
     guard generation.sink == .timeline else { return }
     try upgrade(generation, unlessItHas: "barrier", Self.addBarriers)
-    try upgrade(generation, unlessItHas: LookTable.table.name, Self.addLooks)
+    try upgrade(generation, unlessItHas: LookTable.marker, Self.addLooks)
     try upgrade(generation, unlessItHas: ModerationUpgrade.marker, Self.upgradeModeration)
     for step in TimelineUpgrade.all {
       try upgrade(generation, unlessItHas: step.marker) { server throws(DatabaseError) in
@@ -44,9 +44,12 @@ extension PostgresStore {
     }
   }
 
-  /// Adds the table `look`, with the handles that users have or had.
+  /// Adds the table `look`, with the handles that users have or had. After a change of ICU, it adds them again.
   private static func addLooks(_ server: PostgresConnection) throws(DatabaseError) {
-    try server.define(PostgresSQL.dialect(LookTable.table.postgresSchema))
+    if try server.run("SELECT 1 WHERE to_regclass($1::text) IS NULL", "look".parameter).count == 1 {
+      try server.define(PostgresSQL.dialect(LookTable.table.postgresSchema))
+    }
+    try server.define(LookTable.markerSchema)
     let looks = ParameterArrays([.bytea, .bigint])
     try server.scan(PostgresSQL.dialect(LookTable.handlesQuery)) { row in
       for hash in LookTable.hashes(of: row.text(1)) {

@@ -33,14 +33,17 @@ struct Migration {
     }
   }
 
-  /// Adds the table `look`, with the handles that users have or had.
+  /// Adds the table `look`, with the handles that users have or had. After a change of ICU, it adds them again.
   private static func addLooks(_ connection: Connection) throws(DatabaseError) {
-    let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('former', 'look')"
+    let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('former', '\(LookTable.marker)')"
     guard try connection.integer(count) == 1 else { return }
     let writer = try Connection(path: connection.path, .write)
     try writer.transaction { () throws(DatabaseError) in
       guard try writer.integer(count) == 1 else { return }
-      try writer.execute(LookTable.table.sqliteSchema)
+      if try writer.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'look'") == 0 {
+        try writer.execute(LookTable.table.sqliteSchema)
+      }
+      try writer.execute(LookTable.markerSchema)
       let looks = try LookTable { sql throws(DatabaseError) in try writer.prepare(sql.sqlite) }
       let handles = try writer.prepare(LookTable.handlesQuery)
       try handles.eachRow { () throws(DatabaseError) in try looks.add(handles.text(1), of: handles.user(0)) }

@@ -27,3 +27,12 @@ func aSignThatNobodySeesIsNotLegible(_ sign: String) { #expect(!Appearance.isLeg
     #expect(Appearance.looks(of: handle) == Appearance.looksByUnicode(of: handle), "\(handle)")
   }
 }
+
+@Test func oneWordOfAHandleCannotMixSimilarAlphabets() {
+  for handle in ["\u{442}eam", "ad\u{43c}in", "\u{3c4}eam_1", "\u{442}\u{200d}eam", "\u{442}\u{1d5be}\u{1d5ba}"] {
+    #expect(Appearance.mixesScripts(handle), "\(handle)")
+  }
+  for handle in ["team", "маша99", "иван_dev", "sun花园", "パン屋さん", "kim민수", "aliعلي", "ada❤️", "rené"] {
+    #expect(!Appearance.mixesScripts(handle), "\(handle)")
+  }
+}

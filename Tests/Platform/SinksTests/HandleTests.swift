@@ -62,6 +62,14 @@ extension World {
   #expect(try world.differences().contains { $0.contains("look: missing") })
 }
 
+@Test(arguments: Store.allCases) func handlesStayProtectedAfterAnICUUpgrade(_ store: Store) throws {
+  let world = try World(store)
+  try world.add(1, .profile([.handle: "маша"]))
+  try world.changeTimeline("UPDATE look SET hash = hash / 2; DROP INDEX \(LookTable.marker)")
+  #expect(try world.objection(to: "м\u{61}ша") == .imitates)
+  #expect(try world.differences() == [])
+}
+
 @Test(arguments: Store.allCases) func aMentionMeansTheLongestHandleOfItsTime(_ store: Store) throws {
   let world = try World(store)
   try world.add(1, .profile([.handle: "sun"]))

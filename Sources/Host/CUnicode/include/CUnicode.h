@@ -38,6 +38,7 @@ int32_t cicu_skeleton(const void *_Nullable checker, const uint16_t *_Nonnull te
                       uint16_t *_Nonnull out, int32_t space);
 
 bool cicu_has_hidden_mark(const void *_Nullable checker, const uint16_t *_Nonnull text, int32_t count);
+bool cicu_mixes_scripts(const void *_Nullable checker, const uint16_t *_Nonnull text, int32_t count);
 
 /// Null if there is no such zone.
 void *_Nullable cicu_open_calendar(const uint16_t *_Nonnull zone, int32_t count);

@@ -13,6 +13,10 @@ package struct LookTable {
   /// The users and handles from which an upgrade fills the table.
   package static let handlesQuery =
     "SELECT user, value FROM profile WHERE part = 'handle' UNION ALL SELECT user, value FROM former"
+  /// An empty index, whose name records that the table has the hashes of this ICU version. Those of others stay, for
+  /// processes that have not been upgraded yet.
+  package static let marker = "look_icu_\(Appearance.version)"
+  package static let markerSchema = "CREATE INDEX \(marker) ON look(hash) WHERE hash IS NULL;"
 
   package static func hashes(of handle: String) -> [Int64] { Appearance.looks(of: handle).map(hash).sorted() }
 

@@ -73,6 +73,7 @@ extension TimelineTables {
     \(ModerationUpgrade.indexes)
     CREATE INDEX profile_handle ON profile(key, since) WHERE key NOT NULL;
     CREATE INDEX former_handle ON former(key, since);
+    \(LookTable.markerSchema)
     CREATE INDEX erased_app ON erased(app_id);
     \(addedIndexes) \(TimelineUpgrade.all.map(\.indexes).joined())
     CREATE TRIGGER post_insert AFTER INSERT ON post WHEN new.kind = \(post: .comment) OR new.kind = \(post: .share) AND NOT EXISTS (
@@ -105,6 +106,7 @@ extension TimelineTables {
     \(ModerationUpgrade.indexes)
     CREATE INDEX profile_handle ON profile(key, since) WHERE key IS NOT NULL;
     CREATE INDEX former_handle ON former(key, since);
+    \(LookTable.markerSchema)
     CREATE INDEX erased_app ON erased USING hash (app_id);
     \(addedIndexes) \(TimelineUpgrade.all.map(\.indexes).joined())
     """
