@@ -22,6 +22,8 @@ package struct Eraser: Sendable {
     package var isStandby = false
     /// The last reports of the brokers that have a bucket, also in mirrors. Empty unless something is erased.
     package var buckets: [BucketReport] = []
+    /// The addresses of the clusters that no longer use a bucket which may still have their backup.
+    package var clustersWithDetachedBucket: [String] = []
 
     /// The addresses of the buckets in which the erased records stay as old versions.
     package var bucketsWithVersions: [String] {
@@ -30,9 +32,18 @@ package struct Eraser: Sendable {
 
     /// What must follow the words "is erased". Empty if they hold without exception.
     package var exception: String {
-      if bucketsWithVersions.isEmpty { return "" }
-      return ", except in the old versions that the store keeps at \(bucketsWithVersions.joined(separator: " and ")). "
-        + "Delete those in the store; see docs/reference/stores.md#versions-and-archives"
+      var places: [String] = []
+      if !clustersWithDetachedBucket.isEmpty {
+        places.append(
+          "in the bucket that the cluster at \(clustersWithDetachedBucket.joined(separator: " and ")) no longer uses. "
+            + "If that backup still exists, delete it, or configure the bucket again and repeat the erasure")
+      }
+      if !bucketsWithVersions.isEmpty {
+        places.append(
+          "in the old versions that the store keeps at \(bucketsWithVersions.joined(separator: " and ")). "
+            + "Delete those in the store; see docs/reference/stores.md#versions-and-archives")
+      }
+      return places.isEmpty ? "" : ", except " + places.joined(separator: ". It also remains ")
     }
   }
 
@@ -79,6 +90,7 @@ package struct Eraser: Sendable {
       ledger: options.directory + "/import.db", gone: SocialReader(options.results).eachDeletedAccount)
     guard case .erased = report.outcome else { return report }
     report.buckets = try site.waitForDeletedFiles()
+    report.clustersWithDetachedBucket = try site.clustersWithDetachedBucket()
     // An erasure may take hours.
     try site.checkDeadLetters()
     return report

@@ -19,6 +19,7 @@ enum MirrorWatch {
       $0.partitions.allSatisfy { asked.contains($0.leader) }
     }
     observation.bucket = BucketView(buckets, areAll: areLeadersAsked == true && buckets.count == asked.count)
+    if observation.bucket == nil, responses.values.contains(where: \.isBucketMissing) { observation.bucket = .missing }
     observation.power = responses.compactMapValues(\.power)
     let shares = responses.compactMapValues(\.shares)
     observation.shares = !asked.isEmpty && shares.count == asked.count ? shares : nil

@@ -146,6 +146,24 @@ package final class ClusterSite: ErasureSite {
     return reports
   }
 
+  /// The addresses of the clusters that once had a bucket, and have brokers without it now. No erasure reaches the
+  /// backup that these brokers have left there.
+  package func clustersWithDetachedBucket() throws -> [String] {
+    try ([cluster] + (isStandby ? [] : mirrors.all())).filter { holder in
+      try holder.ask { access in
+        do {
+          let settings = try access.catalog.settings(of: .cluster)
+          if settings[Setting.streamsocialRemoteHistory.name] == nil { return false }
+        } catch let error as QueryError where error.code == .invalidRequest || error.code == .clusterAuthorizationFailed
+        {
+          // A hosted service, or a mirror that another program fills, need not show these settings.
+          return false
+        }
+        return (access.reports.buckets()?.count ?? 0) < access.metadata.brokers.count
+      }
+    }.map(\.servers)
+  }
+
   /// Throws `CopiesSetAside`. It waits a little, because the folder of a replica that has just moved goes by itself.
   private func checkNothingIsSetAside() throws {
     for holder in try [cluster] + (isStandby ? [] : mirrors.all()) {

@@ -50,7 +50,7 @@ enum Status {
     if !isJSON, let platform = look.model.platform {
       let isStandby = platform.gateways.contains { $0.isStandby == true }
       let line = platform.erasure?.text(at: look.model.at, isStandby: isStandby, command: erase)
-      if let line { Terminal.print("\n\(line)") }
+      if let line { Terminal.print("\n\(line)\(look.model.bucket == .missing ? " This excludes the bucket." : "")") }
       if let webhook = platform.webhook { Terminal.print("\n\(webhook.text)") }
     }
     if !isJSON, let eraserTrouble { Terminal.print("\nThe eraser waits: \(eraserTrouble)") }

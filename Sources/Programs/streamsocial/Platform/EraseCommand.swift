@@ -120,6 +120,7 @@ enum EraseCommand {
       "erased_until": erased.json, "next_step": due.json, "blanked_records": report.blankedRecords.json,
       "standby": report.isStandby.json, "buckets_with_old_versions": report.bucketsWithVersions.json,
       "reports_with_evidence": report.reportsWithEvidence.json,
+      "clusters_with_detached_bucket": report.clustersWithDetachedBucket.json,
     ]
   }
 }

@@ -6,6 +6,7 @@ import Peers
 import Primitives
 import Redundancy
 import Secrets
+import Settings
 import Wire
 
 /// DescribeLogDirs, versions 1–5: the sizes and lags of the partitions in this broker's only log directory.
@@ -35,8 +36,14 @@ final class LogsHandler {
     return report
   }
 
+  private var isBucketMissing: Bool {
+    let cluster = partitions.data.cluster
+    return !cluster.lineage.isEmpty && cluster.fileValues[Setting.remoteLogStorageSystemEnable.name] == nil
+  }
+
   func describeLogDirs(_ context: RequestContext, _ request: DescribeLogDirsRequest) {
     if request.wantsMirrors {
+      let isBucketMissing = isBucketMissing
       let topics = Set(request.topics?.map(\.topic) ?? [])
       let search = SetAsideSearch(topics: topics, partitions, bucketAddress: store?.address)
       let powerReport = power?.report(partitions.data.cluster)
@@ -44,6 +51,7 @@ final class LogsHandler {
       let shareReports = shares?.reports(for: context.access, at: partitions.data.turnBegan) ?? []
       return context.reply(of: (mirrors.reports, bucketReport)) { mirrors, bucket in
         var response = DescribeLogDirsResponse(mirrors: mirrors)
+        response.isBucketMissing = isBucketMissing
         response.bucket = bucket
         response.power = powerReport
         response.loginTrouble = loginTrouble
