@@ -9,6 +9,7 @@ from collections.abc import Callable, Iterator
 from typing import Any, TypeVar
 
 from support.api import API, Answer
+from support.cluster import if_supported
 from support.ports import Ports
 from support.processes import Family
 from support.waiting import until
@@ -106,6 +107,7 @@ class Build:
     def cluster(self, *options: object, platform: bool = True) -> Iterator[None]:
         """Runs three brokers. They check access, but allow everything to clients without a login."""
         words = ["up", "--detach", "--restart", "never", "--port", self.port, "--data-dir", self.directory, *options]
+        words += if_supported(self.programs / "streamsocial", "--reset-options")
         if self.has_platform:
             words += ["--gateway-port", self.gateway_port if platform else 0]
         for line in (

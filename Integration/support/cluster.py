@@ -109,12 +109,14 @@ class Cluster:
         return process
 
     def up(self):
+        """Starts the cluster with exactly the present `options` and `properties`, and none that it has saved."""
         if self.engine == "kafka" and not self.kafka_metrics:
             self.environment["KAFKA_HOME"] = str(kafka_without_agent(self.directory.with_name("kafka-home")))
         words = ["up", "--engine", self.engine, "--detach", "--restart", self.restart]
         words += ["--port", self.port, "--data-dir", self.directory, *self.options]
+        words += if_supported(self.program, "--reset-options")
         if not self.sync:
-            words += without_sync(self.program)
+            words += if_supported(self.program, "--no-sync")
         for line in self.properties:
             words += ["--broker-property", line]
         try:
@@ -279,11 +281,14 @@ class Cluster:
         until(whole, 90, f"topic {name} is whole")
 
 
+def if_supported(program: pathlib.Path, flag: str) -> list[str]:
+    """Earlier releases lack these flags of `up`, and always behave as if they were given."""
+    return [flag] if flag in usage_of_up(program) else []
+
+
 @functools.cache
-def without_sync(program: pathlib.Path) -> tuple[str, ...]:
-    """The words for an `up` that does not sync. Earlier releases need none, and know none."""
-    usage = subprocess.run([program, "up", "--help"], capture_output=True, text=True, stdin=subprocess.DEVNULL).stdout
-    return ("--no-sync",) if "--no-sync" in usage else ()
+def usage_of_up(program: pathlib.Path) -> str:
+    return subprocess.run([program, "up", "--help"], capture_output=True, text=True, stdin=subprocess.DEVNULL).stdout
 
 
 def kafka_without_agent(folder: pathlib.Path) -> pathlib.Path:

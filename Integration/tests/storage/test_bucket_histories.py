@@ -145,6 +145,9 @@ def test_the_backup_is_that_of_the_chosen_history_and_empty_disks_leave_it_alone
 
         cluster.down()
         shutil.rmtree(cluster.log_directory(1))
+        # Without these files, `up` does not know that the cluster has existed, and only its id remains.
+        for description in cluster.directory.glob("cluster.json*"):
+            description.unlink()
         cluster.up()
         cluster.create_topic("stray", 1, 1, TIERED)
         cluster.add("stray", b"of-empty-disks")
@@ -313,7 +316,7 @@ def test_a_topic_that_was_deleted_without_the_bucket_leaves_it_later(buckets, sc
         until(lambda: bucket.holders(b"regretted"), 60, "the record is in the bucket", every=0.5)
         cluster.down()
         words = ["up", "--detach", "--port", cluster.port, "--data-dir", cluster.directory, *cluster.options]
-        assert "nothing is backed up" in cluster.command(*words, limit=180).stderr
+        assert "nothing is backed up" in cluster.command(*words, "--reset-options", limit=180).stderr
         cluster.run("topics", "delete", "posts")
         cluster.down()
         cluster.properties = bucket.properties() + QUICK

@@ -3,6 +3,7 @@
 import json
 import os
 import pathlib
+import shutil
 from collections.abc import Iterator
 
 import pytest
@@ -48,6 +49,20 @@ def test_records_and_secrets_outlive_a_cut_soon_after_the_first_start(disk: Cutt
         status = cluster.status()
         assert (status["one_machine"], status["unsynced_topics"], status["power_cut"]) == (True, [], None)
         assert "A power cut loses no record" in status_text(cluster)
+
+
+def test_the_files_of_a_copied_directory_survive_a_power_loss(disk: CuttableDisk, scratch: pathlib.Path) -> None:
+    with Cluster(scratch / "original", brokers=1, sync=True, options=["--secure"]) as cluster:
+        cluster.down()
+        # The broker's data stays on another disk, so that only `up` can have synced the copy.
+        data = cluster.log_directory(1).rename(scratch / "original-data")
+        cluster.log_directory(1).symlink_to(data)
+        cluster.directory = shutil.copytree(cluster.directory, disk.place / "new" / "copy", symlinks=True)
+        cluster.up()
+        names = ["cluster.json", "cluster.id", "client.properties", "authority.key", "broker-1/certificate.pem"]
+        files = {name: (cluster.directory / name).read_bytes() for name in names}
+        disk.cut_power(cluster.family)
+        assert {name: (cluster.directory / name).read_bytes() for name in names} == files
 
 
 @pytest.mark.long

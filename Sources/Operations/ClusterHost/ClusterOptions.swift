@@ -31,6 +31,9 @@ public struct ClusterOptions: Sendable, Equatable {
   /// Additional lines for every broker's `server.properties`. They win over our own lines, and later ones over earlier
   /// ones.
   public var brokerProperties: [BrokerProperty] = []
+  /// Replaces the directory's saved options when the cluster starts. Nil keeps them. The saved broker properties apply
+  /// before `brokerProperties`.
+  package var savedOptions: SavedOptions?
   /// The brokers' addresses, only for `external`.
   public var bootstrapServers: String = ""
 

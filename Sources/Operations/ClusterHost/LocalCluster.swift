@@ -11,9 +11,12 @@ public final class LocalCluster: LocalService {
   public var options: ClusterOptions { layout.withLock { $0 } }
   public var brokerIDs: [Int32] { options.brokerIDs }
   public var directory: SupervisorDirectory { SupervisorDirectory(options.dataDirectory) }
+  public var directoryError: ClusterError? { state.withLock { $0.care.directory }?.error }
   public var bootstrapServers: String { options.servers }
 
   let launcher: any BrokerLauncher
+  /// The broker properties that the caller has added to the saved ones.
+  private let extraProperties: [BrokerProperty]
   let state = Mutex(State())
   let layout: Mutex<ClusterOptions>
 
@@ -45,6 +48,11 @@ public final class LocalCluster: LocalService {
     absolute.dataDirectory = try LocalFiles.absolute(options.dataDirectory)
     // A node may have ended for good while its supervisor was dying.
     absolute.presentNodes = absolute.nodes.filter { !LocalFiles.exists("\(options.directory(of: $0.id))/data/removed") }
+    if absolute.savedOptions == nil { absolute.savedOptions = try OptionsFile(of: absolute).read() }
+    var effective = absolute.savedOptions ?? SavedOptions()
+    effective.set(options.brokerProperties.map { .init($0) })
+    absolute.brokerProperties = effective.brokerProperties
+    extraProperties = options.brokerProperties
     layout = Mutex(absolute)
     self.launcher = launcher
   }
@@ -65,32 +73,61 @@ public final class LocalCluster: LocalService {
     let directory = ClusterDirectory(options.dataDirectory)
     try directory.checkOwner(options)
     try checkPorts()
-    let care = state.withLock { $0.care }
-    let security = isSecure ? try ClusterSecurity.prepare(options, say: care.say) : nil
-    let clusterID = try directory.claim(for: options, servesMetrics: launcher.servesMetrics(options))
-    state.withLock { ($0.lock, $0.clusterID, $0.security) = (lock, clusterID, security) }
-    let brokers = options.nodes.map { manage($0.id) }
+    let handle = try DirectoryHandle(options.dataDirectory)
+    state.withLock { $0.care.directory = handle }
+    let firstStart = FirstStart(of: options)
+    try firstStart.begin()
+    try firstStart.requireData()
+    let file = OptionsFile(of: options)
+    let previous = try file.read()
+    let saved = options.savedOptions ?? previous
+    // Saved first, so that no record is acknowledged under settings that a crash would lose.
+    try file.write(saved)
+    state.withLock { $0.lock = lock }
     do throws(ClusterError) {
-      for broker in brokers { try await broker.launch() }
-      try await waitUntilWhole()
+      try await launchNodes()
+      try firstStart.finish()
     } catch {
+      // An invalid option must not break the next start, too.
+      let isRolledBack = saved != previous && handle.error == nil && (try? file.write(previous)) != nil
       await stop()
-      throw error
+      throw isRolledBack ? ClusterError(error.kind, "\(error)\nThe changes to the options were not saved.") : error
     }
   }
 
-  /// Writes the nodes' `server.properties` without starting them, and returns these files.
+  private func launchNodes() async throws(ClusterError) {
+    let options = options
+    let care = state.withLock { $0.care }
+    let security = isSecure ? try ClusterSecurity.prepare(options, say: care.say) : nil
+    let directory = ClusterDirectory(options.dataDirectory)
+    let clusterID = try directory.claim(for: options, servesMetrics: launcher.servesMetrics(options))
+    state.withLock { ($0.clusterID, $0.security) = (clusterID, security) }
+    // Each broker is responsible for its own log directory.
+    for node in options.nodes { try LocalFiles.sync(directory: options.directory(of: node.id)) }
+    try LocalFiles.sync(directory: options.dataDirectory)
+    try LocalFiles.syncAncestors(of: options.dataDirectory)
+    for broker in options.nodes.map({ manage($0.id) }) { try await broker.launch() }
+    try await waitUntilWhole()
+  }
+
+  /// Writes the nodes' `server.properties` without starting them, and returns these files. If the nodes have no
+  /// data, as before a restore, the broker properties are saved for later starts.
   package func writeSettings() async throws(ClusterError) -> [String] {
     let lock = try self.directory.lock()
     defer { withExtendedLifetime(lock) {} }
     let (directory, options) = (ClusterDirectory(options.dataDirectory), options)
     try directory.checkOwner(options)
+    let firstStart = FirstStart(of: options)
+    try firstStart.begin()
+    var saved = options.savedOptions ?? SavedOptions()
+    if !firstStart.hasData { saved.set(extraProperties.map { .init($0.withAbsolutePath) }) }
+    try OptionsFile(of: options).write(saved)
     let security = isSecure ? try ClusterSecurity.prepare(options, say: { _ in }) : nil
     let clusterID = try directory.claim(for: options, servesMetrics: launcher.servesMetrics(options))
     for node in options.nodes {
       try await BrokerProgram(
         id: node.id, clusterID: clusterID, currentOptions: { options }, launcher: launcher, security: security
-      ) { false }.prepare()
+      ) { false }.writeSettings()
     }
     return options.nodes.map { "\(options.directory(of: $0.id))/server.properties" }
   }

@@ -30,6 +30,12 @@ package enum LocalFiles {
     return resolved
   }
 
+  /// The absolute path of a file that need not exist. Links stay, because turning one is a way to rotate a secret.
+  package static func fromRoot(_ path: String) -> String {
+    guard !path.hasPrefix("/"), let directory = resolvedPath(".") else { return path }
+    return "\(directory)/\(path.trimmingPrefix("./"))"
+  }
+
   static func exists(_ path: String) -> Bool { disk.exists(path) }
   static func isExecutable(_ path: String) -> Bool { access(path, X_OK) == 0 }
 

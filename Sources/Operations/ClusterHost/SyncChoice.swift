@@ -14,9 +14,11 @@ public struct SyncChoice: Sendable {
     try LocalFiles.write("The brokers acknowledge records before they are on disk. `up --sync` ends that.\n", to: file)
   }
 
+  static let property = BrokerProperty("log.flush.interval.messages", "1")
+
   /// The line for `server.properties`. There is none if the owner has given a rule of their own.
   static func properties(_ options: ClusterOptions) -> [BrokerProperty] {
     let hasOwnRule = options.brokerProperties.contains { $0.name.hasPrefix("log.flush.interval.") }
-    return options.syncs && !hasOwnRule ? [BrokerProperty("log.flush.interval.messages", "1")] : []
+    return options.syncs && !hasOwnRule ? [property] : []
   }
 }

@@ -17,6 +17,11 @@ struct BrokerProgram: ManagedProgram {
   var stopLimit: Duration { launcher.stopLimit }
 
   func prepare() async throws(ClusterError) {
+    try FirstStart(of: options).requireData()
+    try await writeSettings()
+  }
+
+  func writeSettings() async throws(ClusterError) {
     let options = options
     let directory = options.directory(of: id)
     try LocalFiles.makeDirectory("\(directory)/data")
@@ -24,7 +29,7 @@ struct BrokerProgram: ManagedProgram {
       CommonProperties.of(id, options) + SyncChoice.properties(options)
       + launcher.properties(of: id, clusterID: clusterID, options)
       + (try security?.properties(of: id, options) ?? []) + options.brokerProperties
-    try LocalFiles.write(CommonProperties.text(properties), to: "\(directory)/server.properties")
+    try LocalFiles.write(LastStart.header + CommonProperties.text(properties), to: "\(directory)/server.properties")
     try await launcher.format(id, clusterID: clusterID, options)
   }
 

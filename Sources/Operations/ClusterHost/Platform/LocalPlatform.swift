@@ -57,6 +57,7 @@ public final class LocalPlatform: LocalService {
 
   public let options: PlatformOptions
   public var directory: SupervisorDirectory { options.directory }
+  public var directoryError: ClusterError? { state.withLock { $0.care.directory }?.error }
   public var url: String? { options.url }
 
   private let gatewayIsReady: @Sendable (_ url: String) async -> Bool
@@ -93,6 +94,9 @@ public final class LocalPlatform: LocalService {
 
   public func start() async throws(ClusterError) {
     let lock = try directory.lock()
+    let handle = try DirectoryHandle(options.dataDirectory)
+    state.withLock { $0.care.directory = handle }
+    try LocalFiles.sync(directory: directory.path, depth: 3)
     if let obstacle = Self.obstacle(gatewayPort: options.gatewayPort) { throw obstacle }
     let servers = { @Sendable [weak self, options] in self?.servers ?? options.bootstrapServers }
     let gateway = options.gatewayPort.map { [gatewayIsReady, url] port in

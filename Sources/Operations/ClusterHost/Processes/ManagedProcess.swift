@@ -11,6 +11,8 @@ public enum ProcessCommand: String, Sendable, CaseIterable {
 struct ProcessCare: Sendable {
   var restarts = false
   var say: @Sendable (String) -> Void = { _ in }
+  /// The data directory. No process starts or shuts down cleanly once it is gone.
+  var directory: DirectoryHandle?
 }
 
 /// Keeps a program running on this machine. It can be killed, paused and shut down cleanly, and is restarted if it
@@ -118,6 +120,7 @@ final class ManagedProcess: Sendable {
     }
     guard isFree else { throw ClusterError(.notPossible, "\(program.name) is already running") }
     defer { state.withLock { $0.isStarting = false } }
+    if let error = care.directory?.error { throw error }
     try await program.prepare()
     let command = try program.command()
     // Under the lock, so that neither `end` nor the exit handler runs before `state.process` is set.
@@ -211,6 +214,8 @@ final class ManagedProcess: Sendable {
       state.isEnding = true
       return state.process
     }
+    // A clean shutdown would write its checkpoints into the directory that has the old path now.
+    if care.directory?.error != nil { process?.send(SIGKILL) }
     process?.send(SIGCONT)
     process?.send(SIGTERM)
     return process

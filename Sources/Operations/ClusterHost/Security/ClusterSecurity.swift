@@ -5,7 +5,7 @@ import Primitives
 ///
 /// It is created once. All files are in the cluster's directory, and only their owner can read them.
 public struct ClusterSecurity: Sendable {
-  private let directory: String
+  let directory: String
   private static let administrator = "admin"
   private static let serversName = "bootstrap.servers"
 
@@ -124,6 +124,10 @@ public struct ClusterSecurity: Sendable {
         .environment,
         "\(file) does not have the administrator's password. To get a new one, delete this file and add --secure")
     }
+    return properties(of: broker, options, password: password)
+  }
+
+  func properties(of broker: Int32, _ options: ClusterOptions, password: String) -> [BrokerProperty] {
     // Nodes that came later have their rights by their admission. Apache Kafka needs their names, too.
     let nodeNames = options.nodes.map { "User:CN=node-\($0.id)" }
     let host = "127.0.0.1"

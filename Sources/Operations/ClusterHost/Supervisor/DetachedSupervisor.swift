@@ -2,6 +2,11 @@ import Libc
 
 /// Starts this program again as a supervisor in its own session, which continues after we end.
 public enum DetachedSupervisor {
+  private static let variable = "STREAMSOCIAL_DETACHED"
+
+  /// Whether this process is such a supervisor.
+  package static var isThisProcess: Bool { environmentVariable(variable) != nil }
+
   /// Returns when the supervisor reports that its cluster is ready. Its messages are in `supervisor.log`.
   public static func start(_ words: [String], dataDirectory: String) async throws(ClusterError) {
     try LocalFiles.makeDirectory(dataDirectory)
@@ -13,7 +18,8 @@ public enum DetachedSupervisor {
     // Clear the log, so that it has only errors of this start.
     try LocalFiles.write("", to: log, durable: false)
     let process = try ChildProcess(
-      ChildProcess.Command(try LocalFiles.ownExecutable(), words, outputFile: log, isDetached: true))
+      ChildProcess.Command(
+        try LocalFiles.ownExecutable(), words, environment: [(variable, "1")], outputFile: log, isDetached: true))
     let outcome = try await Waiting.until(.seconds(300), every: .milliseconds(5)) { () throws(ClusterError) -> Bool? in
       if directory.processID == process.processID { return true }
       return process.exit == nil ? nil : false

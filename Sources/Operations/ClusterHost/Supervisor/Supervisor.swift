@@ -48,6 +48,7 @@ public final class Supervisor: Sendable {
       for await _ in stopRequests { break }
       starting.cancel()
     }
+    let watching = Task { await stopIfDirectoryIsGone() }
     let failure = await starting.value
     if failure == nil {
       await stopping.value
@@ -55,11 +56,23 @@ public final class Supervisor: Sendable {
     }
     for (service, server) in state.withLock({ $0.servers }).reversed() {
       await service.stop()
+      // The socket and the process id at the old path may belong to another supervisor by now.
+      guard service.directoryError == nil else { continue }
       server.close()
       service.directory.withdraw()
     }
     state.withLock { $0.hasFinished = true }
-    if let failure { throw failure }
+    watching.cancel()
+    if let failure = await watching.value ?? failure { throw failure }
+  }
+
+  private func stopIfDirectoryIsGone() async -> ClusterError? {
+    while (try? await Task.sleep(for: .milliseconds(100))) != nil {
+      guard let error = steps.first?.service.directoryError else { continue }
+      requestStop.yield()
+      return error
+    }
+    return nil
   }
 
   private func start() async -> ClusterError? {

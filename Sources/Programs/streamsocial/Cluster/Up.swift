@@ -21,14 +21,18 @@ enum Up {
       Stays in the foreground and restarts processes that die. Ctrl-C shuts everything down cleanly. With --detach it
       returns when the cluster and the platform are ready; `streamsocial down` stops them.
       A record is on disk before it is acknowledged. --no-sync turns that off, also for later starts, until --sync.
+      Broker properties and the options of the platform, the dashboard and its alerts are saved in --data-dir, and apply
+      to later starts until you change or --unset them. --detach, --restart and --allow-actions are not saved.
       """,
     options: SharedOptions.cluster + [
       SharedOptions.noSync.spec, SharedOptions.sync.spec, detach.spec, restart.spec, PlatformCommand.port.spec,
+      UpOptions.unset.spec, UpOptions.reset.spec,
     ] + GatewayAccess.options + DashboardHost.local + EraseCommand.platformOptions,
     examples: [
       Example("streamsocial up", "three brokers on 9092, 9093, 9094 and the platform on http://127.0.0.1:8081"),
       Example("streamsocial up --brokers 6", "six brokers; a cluster that is running grows to six"),
       Example("streamsocial up --gateway-port 0", "only a cluster, without the platform"),
+      Example("streamsocial up --unset gateway-port", "with the platform again"),
       Example("streamsocial up --detach --port 19092 --data-dir /tmp/second", "a second cluster"),
       Example(
         "streamsocial up --engine kafka --data-dir kafka --broker-property num.io.threads=4",
@@ -45,6 +49,8 @@ enum Up {
     guard !SupervisorDirectory(directory).isInUse else {
       let more = arguments[SharedOptions.brokers] - (try ClusterDirectory(directory).description()?.options.brokerIDs.count ?? .max)
       if arguments.has(SharedOptions.brokers), more > 0 {
+        let settings = try UpOptions(arguments, cluster: options)
+        if settings.current != settings.previous { say("the cluster is running, so only --brokers takes effect") }
         return try await Nodes.addLocally(more, roles: "broker", rack: "", arguments)
       }
       throw ClusterError(
@@ -52,18 +58,40 @@ enum Up {
         "a cluster is already running in \(directory). To see it: \(place.command("status")). To stop it: "
           + "\(place.command("down")). To start a second one: \(Shell.command("up --data-dir DIR --port N"))")
     }
+    return try await start(options, try UpOptions(arguments, cluster: options))
+  }
+
+  private static func start(_ given: ClusterOptions, _ settings: UpOptions) async throws -> ExitCode {
+    var options = given
+    options.brokerProperties = []
+    options.savedOptions = settings.current
+    let arguments = try settings.arguments()
     guard let cluster = try options.makeCluster() else { return .failure }
     // First, so that a taken port causes one error, and not one for each part of the cluster.
     try cluster.checkPorts()
-    if let syncs = try SharedOptions.chosenSync(arguments) { try SyncChoice(in: directory).remember(syncs: syncs) }
-    if let warning = ForgottenBucket.warning(for: options) { Terminal.printError(warning) }
-    return arguments[detach]
-      ? try await inBackground(options, arguments)
-      : try await inForeground(cluster, options, arguments)
+    let isInteractive = !DetachedSupervisor.isThisProcess
+    if isInteractive { report(settings, options) }
+    if let syncs = try SharedOptions.chosenSync(arguments) { try SyncChoice(in: options.dataDirectory).remember(syncs: syncs) }
+    let isNewInBucket = settings.hasNewBucket || settings.current.bucket != nil && !FirstStart(of: cluster.options).hasData
+    let whenReady: @Sendable () async -> Void = { [options] in
+      guard isInteractive, isNewInBucket, let warning = await OtherBackups.warning(for: options) else { return }
+      Terminal.printError(warning)
+    }
+    guard arguments[detach] else { return try await inForeground(cluster, options, arguments, whenReady: whenReady) }
+    try await inBackground(options, arguments, words: settings.supervisorWords)
+    await whenReady()
+    return .success
+  }
+
+  private static func report(_ settings: UpOptions, _ options: ClusterOptions) {
+    for line in settings.report { Terminal.printError(line) }
+    guard !OptionsFile(of: options).exists, LocalFiles.names(in: "\(options.dataDirectory)/platform") != nil else { return }
+    say("the last start did not save the platform's options. If it had any, such as --erase or --tokens, give them once more")
   }
 
   private static func inForeground(
-    _ cluster: LocalCluster, _ options: ClusterOptions, _ arguments: Arguments
+    _ cluster: LocalCluster, _ options: ClusterOptions, _ arguments: Arguments,
+    whenReady: @escaping @Sendable () async -> Void
   ) async throws -> ExitCode {
     cluster.supervise(policy(arguments), say: say)
     SupervisorDirectory.ofPlatform(in: options.dataDirectory).forgetCrash()
@@ -78,6 +106,7 @@ enum Up {
     var steps = [
       Supervisor.Step(cluster) { _ in
         let behind = await announce(options, after: started.duration(to: .now))
+        await whenReady()
         if gatewayPort == 0 { Terminal.print("Ctrl-C ends it.") }
         if behind > 0 { Task { await tellWhenInSync(options, since: started) } }
       }
@@ -100,21 +129,10 @@ enum Up {
     return .success
   }
 
-  private static func inBackground(_ options: ClusterOptions, _ arguments: Arguments) async throws -> ExitCode {
+  private static func inBackground(_ options: ClusterOptions, _ arguments: Arguments, words: [String]) async throws {
     let started = ContinuousClock.now
-    var words = [
-      "up", "--engine", options.engine.rawValue, "--brokers", "\(options.brokerCount)", "--port",
-      "\(options.portBase)", "--data-dir", options.dataDirectory, "--restart", arguments[restart],
-    ]
-    if arguments.has(DashboardHost.port) { words += ["--dashboard-port", "\(arguments[DashboardHost.port])"] }
-    if options.rackCount > 0 { words += ["--racks", "\(options.rackCount)"] }
-    if options.isSecure { words.append("--secure") }
-    if arguments[DashboardHost.allowActions] { words.append("--allow-actions") }
     try Alerting.check(arguments)
     let gatewayPort = try PlatformCommand.port(beside: arguments)
-    words += ["--gateway-port", "\(gatewayPort)"] + GatewayAccess.words(arguments)
-    words += try Alerting.words(arguments) + EraseCommand.passedOn(arguments)
-    for property in options.brokerProperties { words += ["--broker-property", property.line] }
     try await DetachedSupervisor.start(words, dataDirectory: options.dataDirectory)
     try CommandConfig.useFile(ofClusterIn: options.dataDirectory)
     await announce(options, after: started.duration(to: .now))
@@ -124,7 +142,6 @@ enum Up {
       }
       PlatformCommand.announce(try PlatformCommand.options(arguments, servers: "", port: gatewayPort))
     }
-    return .success
   }
 
   /// After a restart, clients are served before all replicas have caught up. This reports when they have.

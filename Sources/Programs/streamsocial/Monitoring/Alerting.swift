@@ -50,15 +50,6 @@ enum Alerting {
     try apply(arguments, to: &options)
   }
 
-  /// The same options as arguments for another `streamsocial` process.
-  static func words(_ arguments: Arguments) -> [String] {
-    var words = arguments[settings].flatMap { ["--alert-setting", $0] }
-    words += arguments[webhook].flatMap { ["--webhook", $0] }
-    if arguments.has(webhookKey) { words += ["--webhook-key-file", arguments[webhookKey]] }
-    if arguments.has(webhookAuthorities) { words += ["--webhook-ca-file", arguments[webhookAuthorities]] }
-    return words
-  }
-
   /// Gives the newest first line of the option's file that `check` accepts. Nil if the option is not given.
   static func secret(
     _ option: Option<String>, _ arguments: Arguments, check: @escaping @Sendable ([UInt8]) throws -> Void = { _ in }

@@ -1,0 +1,180 @@
+"""`up` remembers its cluster: the options, the directory, and that it has data."""
+
+import contextlib
+import json
+import pathlib
+import shutil
+import stat
+
+import pytest
+
+from releases.stored_bucket import await_backup
+from support import bucket as store
+from support.cluster import Cluster
+from support.commands import ok
+from support.gateway import GatewayClient, post
+from support.paths import PROGRAM
+from support.waiting import until
+
+pytestmark = pytest.mark.embedded_only
+FOREVER = "log.retention.ms=-1"
+FEW_PARTITIONS = "offsets.topic.num.partitions=1"
+QUICK_BACKUP = "streamsocial.backup.interval.ms=1000"
+
+
+@pytest.fixture
+def bucket():
+    if not store.MINIO.exists():
+        pytest.skip(f"skipped: {store.MINIO_MISSING}")
+    with store.minio() as buckets:
+        yield next(buckets)
+
+
+def at(cluster, *words, code=0):
+    return cluster.command(*words, "--data-dir", cluster.directory, expected=(code,))
+
+
+def restart(cluster, *words, code=0):
+    """Runs `up` with only these words. Returns its messages."""
+    cluster.down()
+    return at(cluster, "up", "--detach", *words, code=code).stderr
+
+
+def properties(*lines):
+    return [word for line in lines for word in ("--broker-property", line)]
+
+
+def settings(cluster):
+    return (cluster.directory / "broker-1" / "server.properties").read_text().splitlines()
+
+
+def test_broker_properties_stay_until_they_are_changed_or_removed(start_cluster):
+    cluster = start_cluster(brokers=1, properties=[FOREVER, "num.partitions=5"])
+    assert f"kept     {FOREVER}" in restart(cluster)
+    assert FOREVER in settings(cluster)
+
+    assert "not saved" in restart(cluster, *properties("log.retention.ms=soon"), code=1)
+    assert "Did you mean log.retention.ms" in restart(cluster, "--unset", "log.retension.ms", code=2)
+    assert "changed  num.partitions=7 (was 5)" in restart(cluster, *properties("num.partitions=7"))
+    assert {FOREVER, "num.partitions=7"} <= set(settings(cluster))
+
+    assert "removed  num.partitions=7" in restart(cluster, "--unset", "num.partitions")
+    assert "num.partitions" not in restart(cluster, "--unset", "num.partitions")
+    assert {FOREVER, "num.partitions=3"} <= set(settings(cluster))
+
+
+@pytest.mark.long
+def test_a_demo_uses_the_saved_properties_and_saves_none(start_cluster):
+    cluster = start_cluster(brokers=1, properties=[FOREVER, FEW_PARTITIONS])
+    cluster.down()
+    short = ["--duration", 1, "--rate", 10, "--kill", "none", "--no-consumers", "--dashboard-port", 0]
+    at(cluster, "demo", *short, *properties("num.partitions=7"))
+    assert {FOREVER, "num.partitions=7"} <= set(settings(cluster))
+    assert "num.partitions=7" not in restart(cluster)
+
+
+def test_saved_secrets_are_in_no_message_and_no_command_line(start_cluster, port):
+    webhook = ["--webhook", f"http://127.0.0.1:{port}/hush"]
+    cluster = start_cluster(brokers=1, properties=["ssl.key.password=hush"], options=webhook)
+    said = restart(cluster)
+    assert "ssl.key.password=[hidden]" in said and "--webhook" in said and "hush" not in said
+    assert "ssl.key.password=hush" in settings(cluster)
+    for process in cluster.family.process_ids():
+        assert b"hush" not in pathlib.Path(f"/proc/{process}/cmdline").read_bytes()
+    assert {stat.S_IMODE(file.stat().st_mode) for file in cluster.directory.glob("options.json*")} == {0o600}
+
+
+def test_only_the_users_properties_are_recovered_from_a_moved_secure_cluster(start_cluster):
+    own = [FOREVER, "num.partitions=5", "super.users=User:admin;User:CN=node-1;User:ada"]
+    cluster = start_cluster(brokers=1, properties=own, options=["--secure", "--racks", 1], sync=True)
+    cluster.down()
+    cluster.directory = cluster.directory.rename(cluster.directory.with_name("moved"))
+    for file in cluster.directory.glob("options.json*"):
+        file.unlink()
+    said = restart(cluster, *cluster.options)
+    assert [line.split()[1] for line in said.splitlines() if line.startswith("  kept")] == own
+
+
+@pytest.mark.long
+def test_platform_options_survive_another_working_directory_and_a_start_without_platform(start_cluster, tmp_path):
+    with contextlib.chdir(tmp_path):
+        cluster = start_cluster(
+            brokers=1,
+            platform=True,
+            properties=[FEW_PARTITIONS],
+            options=["--erase", "--token-key", "key"],
+            environment={"STREAMSOCIAL_TOPIC_PREFIX": "v2."},
+        )
+    del cluster.environment["STREAMSOCIAL_TOPIC_PREFIX"]
+    assert "--unset STREAMSOCIAL_TOPIC_PREFIX" in restart(cluster, code=1)
+    restart(cluster, "--gateway-port", 0)
+    cluster.environment["STREAMSOCIAL_TOPIC_PREFIX"] = "v2."
+    assert f"--token-key {tmp_path.resolve()}/key" in restart(cluster, "--gateway-port", cluster.ports.gateway)
+    GatewayClient(cluster.ports.gateway).post(post(7, "without a token"), status=401)
+    assert "eraser" in [process["name"] for process in cluster.status()["platform"]["processes"]]
+
+
+def test_no_later_start_creates_an_empty_cluster(start_cluster):
+    cluster = start_cluster(brokers=1)
+    cluster.create_topic("posts", 1, 1)
+    cluster.kill(1)
+    away = cluster.log_directory(1).rename(cluster.directory.with_name("unmounted"))
+    assert "data of this cluster is missing" in at(cluster, "start", 1, code=1).stderr
+    assert "data of this cluster is missing" in restart(cluster, code=1)
+    away.rename(cluster.log_directory(1))
+    restart(cluster)
+    assert "posts" in at(cluster, "topics", "list").stdout
+
+
+def test_a_failed_first_start_can_be_repeated(scratch):
+    with contextlib.closing(Cluster(scratch / "first", brokers=1)) as cluster:
+        words = ["--port", cluster.port, *cluster.options]
+        restart(cluster, *words, *properties("log.retention.ms=soon"), code=1)
+        restart(cluster, *words)
+
+
+def test_the_supervisor_stops_when_its_directory_is_moved(start_cluster):
+    cluster = start_cluster(brokers=1, restart="always")
+    cluster.create_topic("posts", 1, 1)
+    ok(PROGRAM, "produce", "posts", "--data-dir", cluster.directory, given="hello\n")
+    old = cluster.directory
+    cluster.directory = old.rename(old.with_name("moved"))
+    old.mkdir()
+    until(lambda: not cluster.family.process_ids(), 60, "all processes have ended")
+    assert list(old.iterdir()) == []
+    assert "was moved" in (cluster.directory / "supervisor.log").read_text()
+    restart(cluster)
+    assert at(cluster, "consume", "posts", "-e", "--values").stdout == "hello\n"
+
+
+@pytest.mark.long
+def test_a_cluster_without_its_bucket_is_degraded_and_erasure_names_the_backup(start_cluster, bucket):
+    cluster = start_cluster(brokers=1, platform=True, properties=[*bucket.properties(), QUICK_BACKUP, FEW_PARTITIONS])
+    gateway = GatewayClient(cluster.ports.gateway)
+    regretted = gateway.post(post(7, "regretted"))["post_id"]
+    await_backup(cluster)
+    removal = [word for line in bucket.properties() for word in ("--unset", line.partition("=")[0])]
+    assert "nothing is backed up" in restart(cluster, *removal)
+    gateway.post({"type": "delete", "user_id": 7, "post_id": regretted})
+    until(lambda: gateway.ask("GET", f"/v1/posts/{regretted}")[0] == 404, 60, "the results have the deletion")
+    assert "is erased, except in the bucket" in at(cluster, "erase", "--now").stdout
+    assert "nothing is backed up or erased there" in at(cluster, "status", code=10).stdout
+    assert bucket.holders(b"regretted")
+
+    restart(cluster, *properties(*bucket.properties()))
+    assert json.loads(at(cluster, "erase", "--now", "-o", "json").stdout)["clusters_with_detached_bucket"] == []
+    assert not bucket.holders(b"regretted")
+    restart(cluster, "--gateway-port", 0, *properties("remote.log.storage.system.enable=false"))
+    cluster.wait_until_healthy()
+
+
+@pytest.mark.long
+def test_a_new_cluster_names_the_other_backups_in_its_bucket(start_cluster, bucket):
+    cluster = start_cluster(brokers=1, properties=[*bucket.properties(), QUICK_BACKUP])
+    await_backup(cluster)
+    lost = (cluster.directory / "cluster.id").read_text().strip()
+    cluster.down()
+    shutil.rmtree(cluster.directory)
+    said = restart(cluster, "--port", cluster.port, *cluster.options, *properties(*cluster.properties))
+    (suggestion,) = [line for line in said.splitlines() if "restore --check" in line]
+    assert f"cluster {lost}" in ok("sh", "-c", suggestion).text

@@ -1,0 +1,58 @@
+import JSON
+import Primitives
+
+/// `options.json`, which stores the `SavedOptions`. It has a checksum and a copy, because a wrong retention deletes
+/// records.
+package struct OptionsFile {
+  private let cluster: ClusterOptions
+  private var paths: [String] { ["options.json", "options.json.copy"].map { "\(cluster.dataDirectory)/\($0)" } }
+
+  package init(of cluster: ClusterOptions) {
+    var cluster = cluster
+    cluster.dataDirectory = (try? LocalFiles.absolute(cluster.dataDirectory)) ?? cluster.dataDirectory
+    self.cluster = cluster
+  }
+
+  package var exists: Bool { paths.contains(where: LocalFiles.exists) }
+
+  /// The options of the last start, even if that was made by a release that did not save them.
+  package func read() throws(ClusterError) -> SavedOptions {
+    let lastStart = LastStart(of: cluster)
+    guard exists else { return SavedOptions(lastStart.userProperties) }
+    guard var saved = paths.compactMap({ LocalFiles.read($0).flatMap(decode) }).first else {
+      throw ClusterError(
+        .environment,
+        "\(paths[0]) and its copy are unreadable, corrupt or edited. Delete both, and give `up` the options of the "
+          + "platform and the dashboard again. It recovers the broker properties from server.properties")
+    }
+    if lastStart.isOfEarlierRelease { saved.set(lastStart.userProperties) }
+    return saved
+  }
+
+  package func write(_ saved: SavedOptions) throws(ClusterError) {
+    let entries = saved.entries.map { entry -> JSON in
+      ["option": entry.option.json, "key": entry.key.json, "value": entry.value.json]
+    }
+    let content: JSON = ["directory": cluster.dataDirectory.json, "options": .array(entries)]
+    let json: JSON = ["checksum": Self.checksum(of: content), "content": content]
+    for path in paths { try LocalFiles.write(json.text() + "\n", to: path) }
+  }
+
+  /// Nil if the text is corrupt.
+  private func decode(_ text: String) -> SavedOptions? {
+    guard let json = try? JSON(parsing: text), let content = json["content"],
+      json["checksum"] == Self.checksum(of: content), let directory = content["directory"]?.string,
+      let options = content["options"]?.array
+    else { return nil }
+    let entries = options.map {
+      SavedOptions.Entry($0["option"]?.string ?? "", key: $0["key"]?.string, value: $0["value"]?.string)
+    }
+    return SavedOptions(entries).moved(from: directory, to: cluster.dataDirectory)
+  }
+
+  private static func checksum(of content: JSON) -> JSON {
+    var hash = ContentHash()
+    hash.add(content.text().utf8)
+    return .string(String(hash.value, radix: 16))
+  }
+}
