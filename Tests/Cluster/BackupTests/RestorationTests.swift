@@ -174,3 +174,12 @@ import Wire
     #expect(try OffsetCommitValue.decodeWithVersionPrefix(correction.value).offset == 1)
   }
 }
+
+@Test func aRestoreOfTheOwnIDNamesTheOtherBackups() throws {
+  let old = try OldCluster()
+  old.bucket.objects["new/catalog"] = old.bucket.objects["old/catalog"]
+  try old.addTopic("posts")
+  let restoration = try old.restoration("cluster.id=new")
+  let others = try restoration.otherBackups(than: restoration.check(knowsNodes: false))
+  #expect(others == [RestoreRefusal.Choice(cluster: "old", writtenAt: old.now, original: nil, topics: 1, offsets: 3)])
+}

@@ -37,7 +37,7 @@ import Testing
     #expect(try restarts(.upkeep) == [true, false, false])
     #expect(try restarts(.consumer) == [true, true, false])
     #expect(try restarts(.follower, .upkeep) == [true, true, true])
-    #expect(try effects(log, replicas: [1], isr: [1], foundBy: [.follower]).isEmpty)
+    #expect(try effects(log, replicas: [1], isr: [1], foundBy: [.upkeep]) == [.restart(isUnclean: false)])
   }
 
   @Test func recordsCountAsLostOnlyWithoutAnotherReplica() throws {

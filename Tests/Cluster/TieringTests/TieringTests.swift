@@ -88,3 +88,32 @@ private func claim(_ manifest: Manifest?, epoch: Int32 = 2, _ change: (inout Upl
     #expect(throws: ObjectFailure.self, "byte \(place)") { try sealed.check(changed) }
   }
 }
+
+@Test func aHoleIsRepairedOnlyWithTheLogsOwnRecords() {
+  let hole = Offset(12)..<Offset(25)
+  var epochs = stored().epochs
+  #expect(stored().repairableRange(of: hole, epochs: epochs) == Offset(12)..<Offset(20))
+  // An unclean election has replaced the records from offset 15 on.
+  epochs.assign(LeaderEpoch(2), startOffset: Offset(15))
+  #expect(stored().repairableRange(of: hole, epochs: epochs) == Offset(12)..<Offset(15))
+}
+
+@Test func aBackupThatHasLostObjectsIsIncompleteUntilItsPiecesAreListed() {
+  var manifest = stored()
+  for index in manifest.pieces.indices { manifest.pieces[index].note(tag: "tag") }
+  var uploader = Uploader(id, epoch: LeaderEpoch(1), sweepInterval: .seconds(900), asideMs: -1)
+  func isComplete(after change: (inout Uploader) -> Void) -> Bool {
+    change(&uploader)
+    uploader.noteProgress()
+    return uploader.reached != nil
+  }
+  _ = uploader.published(manifest)
+  let states = [
+    isComplete { $0.add(Uploader.Goal(.zero..<Offset(20), at: 1)) },
+    isComplete { $0.verifyBackup() },
+    isComplete { _ = $0.published(manifest) },
+    isComplete { _ = $0.listed([], at: .zero) },
+    isComplete { _ = $0.listed(manifest.pieces.map { piece in (piece.name, "tag") }, at: .zero) },
+  ]
+  #expect(states == [true, false, false, false, true])
+}

@@ -1,6 +1,8 @@
 import CommitLog
 import LogStore
+import Metadata
 import Primitives
+import Redundancy
 
 /// A log that fails, or turns out to be damaged, while it is in use. `DamagedLog` decides what follows from damage.
 extension HostedPartition {
@@ -43,10 +45,40 @@ extension HostedPartition {
   func damageFound(by finder: DamagedLog.Finder) {
     if repair.finder == nil {
       data.log.error(
-        "log is damaged", "partition=\(name) next=\"it is repaired from another replica, if there is one\"")
+        "log is damaged", "partition=\(name) next=\"it is repaired from another replica or the backup, if possible\"")
     }
     decideAboutDamage(.damageFound(by: finder))
     if let registration = data.cluster.image.partition(id) { apply(registration) }
+  }
+
+  /// Whether this leader has holes that the backup may fill.
+  var awaitsRepairFromBackup: Bool { isLeader && !log.damaged.isEmpty && repair.awaitsBackup }
+
+  func backupWasSearched() {
+    decideAboutDamage(.backupSearched)
+    if let registration = data.cluster.image.partition(id) { apply(registration) }
+  }
+
+  /// The ranges that this leader cannot serve until they are repaired.
+  package var rangesUnderRepair: [DataLoss] {
+    guard isLeader else { return [] }
+    return (log.damaged + log.damagedSegments).map { range in
+      var loss = DataLoss(.corrupt, name, range, at: 0)
+      loss.state = .repairing
+      return loss
+    }
+  }
+
+  /// Records that were missing at the start are lost if this replica leads. A mirror fetches them from its source.
+  func resolveSuspectedLoss(_ registration: PartitionRegistration) {
+    let losses = data.storage.losses
+    guard losses.isSuspected(name), registration.hasLeader, registration.isr.contains(data.cluster.nodeID) else {
+      return
+    }
+    guard isLeader, !isMirror else { return losses.dismissSuspected(name) }
+    losses.confirmSuspected(name, logEnd: log.logEndOffset)
+    // One write for all partitions of this turn. The ledger retries it after a failure.
+    data.endOfTurn.add { try? losses.flush() }
   }
 
   /// Returns false if the log has failed.
@@ -55,7 +87,7 @@ extension HostedPartition {
     do throws(LogError) {
       for effect in try data.storage.step(&repair, event, of: log, name) {
         switch effect {
-        case .restart: data.restart?("log of \(name) is damaged, and another replica may have its records")
+        case .restart: data.restart?("log of \(name) is damaged, and is repaired at the next start")
         case .continueWithout: data.endOfTurn.partitionMoved(self)
         default: break
         }
@@ -67,12 +99,13 @@ extension HostedPartition {
     }
   }
 
-  /// How many of the bytes that were read from the log may be sent. Damaged batches are not sent if another replica may
-  /// have sound copies. Batches that were written a moment ago are not checked.
+  /// How many of the bytes that were read from the log may be sent. Damaged batches are never sent. Batches
+  /// that were written a moment ago are not checked.
   func sendable(_ bytes: UnsafeRawBufferPointer, of slice: LogSlice, to reader: DamagedLog.Finder) -> Int {
     guard slice.baseOffset < log.freshFrom(at: data.wallClock) else { return bytes.count }
     let sound = LogSlice.soundBytes(bytes)
-    guard sound < bytes.count, hasOtherReplicas else { return bytes.count }
+    if flaw("a single replica serves corrupt batches"), !hasOtherReplicas { return bytes.count }
+    guard sound < bytes.count else { return bytes.count }
     // If the disk failed only for a moment, the client's next attempt gets the rest.
     _ = confirmDamage(by: reader) { () throws(LogError) in try log.confirmDamage(in: slice) }
     return sound

@@ -68,7 +68,7 @@ package final class HostedPartition {
     topicMetrics = data.metrics.topic(id.topic, name: topic)
     configuration = data.cluster.topicConfiguration(topic)
     rules = BatchRules(configuration, topic: topic)
-    repair = data.storage.repair(of: name)
+    repair = data.storage.repair(of: name, hasBackup: data.tiers.map { $0.backsUp || log.config.isTiered } ?? false)
     let replication = ReplicationConfiguration(
       replicaLagTimeMax: parts.replicaLagTimeMax, minInSyncReplicas: configuration.minInSyncReplicas)
     let stored = data.storage.checkpoints.highWatermarksAtStart[name] ?? .zero
@@ -115,6 +115,7 @@ package final class HostedPartition {
       end.startOffset = log.durableStart.rawValue
       parts.proposals.logEnds.append(end)
     }
+    resolveSuspectedLoss(registration)
     updateMove(registration)
     performEffects()
     abortCopiedTransactions()

@@ -2,6 +2,7 @@ import BackupRounds
 import Machine
 import Metadata
 import Primitives
+import Redundancy
 import Tiering
 
 /// One cluster's objects, for commands. Each call blocks, and waits out a store that is busy or away.
@@ -70,6 +71,14 @@ struct BucketTool {
       if let one = try? BackupReport(bytes) { all.merge(one) }
     }
     return all
+  }
+
+  /// The data loss that the image's brokers have reported, and no operator has acknowledged.
+  func losses(of image: MetadataImage) throws -> [DataLoss] {
+    try image.sortedBrokers.flatMap { broker -> [DataLoss] in
+      let report = try get("\(layout.reports)\(broker.id)").flatMap { try? BackupReport($0.bytes) }
+      return [DataLoss](encoded: report?.losses ?? [])
+    }
   }
 
   /// The settings in the files of the image's brokers. Missing and damaged ones are left out.

@@ -75,17 +75,32 @@ extension Restoration {
   /// The id of the cluster that was backed up.
   func sourceCluster() throws -> String {
     if let cluster { return cluster }
-    let ids = try bucket(of: "", in: source).perform(.folders("")).entries.map(\.name).filter { try hasBackup($0) }
+    let ids = try clustersWithBackups()
     if let own = configuration.clusterID, ids.contains(own) { return own }
     if ids.count == 1 { return ids[0] }
     guard !ids.isEmpty else { throw RestoreRefusal.noBackup(cluster: nil) }
-    let choices = try ids.map { id in
-      let backup = bucket(of: id, in: source)
-      let writtenAt = try backup.report().writtenAt
-      let original = try backup.get(backup.layout.original).map { String(decoding: $0.bytes, as: UTF8.self) }
-      return RestoreRefusal.Choice(cluster: id, writtenAt: writtenAt == 0 ? nil : writtenAt, original: original)
-    }
-    throw RestoreRefusal.severalBackups(choices)
+    throw RestoreRefusal.severalBackups(try ids.map(summary))
+  }
+
+  /// The backups at the same address that were passed over in favour of the nodes' own cluster id.
+  package func otherBackups(than findings: RestoreFindings) throws -> [RestoreRefusal.Choice] {
+    guard cluster == nil else { return [] }
+    return try clustersWithBackups().filter { $0 != findings.cluster && $0 != findings.newCluster }.map(summary)
+  }
+
+  private func clustersWithBackups() throws -> [String] {
+    try bucket(of: "", in: source).perform(.folders("")).entries.map(\.name).filter { try hasBackup($0) }
+  }
+
+  private func summary(of id: String) throws -> RestoreRefusal.Choice {
+    let backup = bucket(of: id, in: source)
+    let report = try backup.report()
+    let partitions = report.reached.filter { $0.key != BackupReport.catalog }
+    let sizes: [Int64] = partitions.values.map { $0.range.upperBound - $0.range.lowerBound }
+    return RestoreRefusal.Choice(
+      cluster: id, writtenAt: report.writtenAt == 0 ? nil : report.writtenAt,
+      original: try backup.get(backup.layout.original).map { String(decoding: $0.bytes, as: UTF8.self) },
+      topics: Set(partitions.keys.map(\.topic)).count, offsets: sizes.reduce(0) { $0.adding(clamping: $1) })
   }
 
   private func hasBackup(_ id: String) throws(ObjectFailure) -> Bool {

@@ -2,6 +2,7 @@ import BackupRounds
 import Consensus
 import JSON
 import Primitives
+import Redundancy
 
 /// The findings as `--output json` prints them, and as a plan stores them.
 extension RestoreFindings {
@@ -23,6 +24,7 @@ extension RestoreFindings {
       ]
     }
     let rows: [JSON] = partitions.map(\.json)
+    let losses: [JSON] = dataLoss.map(\.json)
     let brokers: [Int32] = nodes.brokers.map(\.rawValue)
     return [
       "cluster": cluster.json, "complete_at_ms": completeAt.json, "exceptions": exceptions.json,
@@ -35,6 +37,7 @@ extension RestoreFindings {
       "groups_ahead": groupsAhead.sorted().json, "unread_topics": unreadTopics.json,
       "unknown_folders": unknownFolders.json, "uses_spare_catalog": usesSpareCatalog.json,
       "rewound_share_groups": rewoundShareGroups.sorted().json, "share_groups_ahead": shareGroupsAhead.sorted().json,
+      "data_loss": losses.json,
     ]
   }
 
@@ -51,6 +54,7 @@ extension RestoreFindings {
       let reason = KeptSetting.Reason(rawValue: row.word("reason")) ?? .oldDefault
       return KeptSetting(topic: row.word("topic"), name: row.word("name"), value: row.word("value"), reason: reason)
     }
+    dataLoss = json.rows("data_loss").map { DataLoss(row: $0) }
     unreadTopics = json.words("unread_topics")
     unknownFolders = json.words("unknown_folders")
     usesSpareCatalog = json["uses_spare_catalog"]?.bool ?? false
@@ -91,6 +95,26 @@ extension RestoreFindings.Partition {
       name: TopicPartition(row.word("topic"), PartitionID(Int32(clamping: row["partition"]?.integer ?? 0))),
       offsets: range(row["offsets"]), completeAt: row.moment("complete_at_ms"), lost: row.rows("lost").map(range),
       badObjects: row.words("bad_objects"))
+  }
+}
+
+extension DataLoss {
+  fileprivate var json: JSON {
+    let last = offsets.upperBound - 1
+    return [
+      "topic": topic.json, "partition": partition.json, "first_offset": offsets.lowerBound.rawValue.json,
+      "last_offset": last.rawValue.json, "count": count.json, "cause": cause.rawValue.json,
+      "detected_at_ms": detectedAt.json,
+    ]
+  }
+
+  fileprivate init(row: JSON) {
+    func number(_ name: String) -> Int64 { Int64(row[name]?.integer ?? 0) }
+    let name = TopicPartition(row.word("topic"), PartitionID(Int32(clamping: number("partition"))))
+    let start = Offset(number("first_offset"))
+    let end = max(start, Offset(number("last_offset")) + 1)
+    let cause = Cause(rawValue: row.word("cause")) ?? .unknown
+    self.init(cause, name, start..<end, count: number("count"), at: number("detected_at_ms"))
   }
 }
 

@@ -1,5 +1,6 @@
 import BackupRounds
 import Primitives
+import Redundancy
 
 /// What a restore has found in the bucket. Moments are milliseconds since 1970.
 package struct RestoreFindings: Equatable, Sendable {
@@ -25,6 +26,8 @@ package struct RestoreFindings: Equatable, Sendable {
   /// When the restore began.
   package var restoredAt: Int64
   package var partitions: [Partition] = []
+  /// What the cluster itself had lost, and no operator has acknowledged.
+  package var dataLoss: [DataLoss] = []
   /// The tiered topics of which only the indexes and tags were checked.
   package var unreadTopics: [String] = []
   /// The folders of topics that the catalog does not have. They are neither restored nor deleted.
@@ -59,7 +62,7 @@ package struct RestoreFindings: Equatable, Sendable {
   package var hasLoss: Bool { partitions.contains { !$0.lost.isEmpty } }
 
   package var exceptions: [String] {
-    var lines: [String] = []
+    var lines = dataLoss.map { "\($0.place): lost on the brokers' disks (\($0.cause.rawValue))" }
     for partition in partitions {
       for range in partition.lost {
         lines.append("\(partition.name): offsets \(range.lowerBound) to \(range.upperBound - 1) are missing or damaged")

@@ -9,6 +9,9 @@ package enum RestoreRefusal: Error, Equatable, Sendable {
     package let writtenAt: Int64?
     /// The cluster of which a restore has made it a copy.
     package let original: String?
+    /// Its size according to its reports.
+    package var topics = 0
+    package var offsets: Int64 = 0
   }
 
   case directoryNotEmpty(path: String)

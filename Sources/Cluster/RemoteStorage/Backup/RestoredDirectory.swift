@@ -1,5 +1,6 @@
 import Broker
 import CommitLog
+import LogStore
 import Machine
 import Metadata
 import Primitives
@@ -96,6 +97,11 @@ struct RestoredDirectory {
     try directory.write(.logStart, finished.mapValues(\.lowerBound))
     try directory.write(.recoveryPoint, finished.mapValues(\.upperBound))
     try directory.write(.replication, finished.mapValues(\.upperBound))
+    if configuration.nodeID == plan.findings.nodes.brokers.first {
+      let ledger = LossLedger(in: directory.path, bench.files)
+      ledger.inherit(plan.findings.dataLoss)
+      try ledger.flush()
+    }
     try directory.markCleanShutdown(brokerEpoch: .none)
     let name = TopicPartition(QuorumWire.topic, PartitionID(0))
     let catalog = plan.stored.catalog

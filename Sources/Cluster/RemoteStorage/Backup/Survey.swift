@@ -3,6 +3,7 @@ import CommitLog
 import Machine
 import Metadata
 import Primitives
+import Redundancy
 import Settings
 import Tiering
 
@@ -36,11 +37,13 @@ struct Survey {
     findings.missingSecrets = MissingSecret.all(in: backup.image)
     findings.usesSpareCatalog = backup.isSpare
     findings.hasRights = !backup.image.security.acls.entries.isEmpty
+    findings.dataLoss = try source.losses(of: backup.image)
     // An earlier restore has deleted the reports, and has changed the metadata.
     guard let earlier = backup.findings else { return }
     findings.restoredAt = max(findings.restoredAt, earlier.restoredAt.adding(clamping: 1))
     findings.catalogAt = findings.catalogAt ?? earlier.catalogAt
     findings.missingSecrets = earlier.missingSecrets
+    if report.writtenAt == 0 { findings.dataLoss = earlier.dataLoss }
     findings.keptSettings = earlier.keptSettings
     findings.missingLines = earlier.missingLines
   }

@@ -1,8 +1,10 @@
 import Histories
+import LogStore
 import Machine
 import Metadata
 import Partitions
 import Primitives
+import Redundancy
 import Tiering
 import Wire
 
@@ -20,6 +22,8 @@ package final class BackupRounds {
   private var settings = SettingsKeeper()
   /// Nil until the report of the last process was read.
   private var report: BackupReport?
+  /// The tag of the last report that was written. By a conditional write, each broker notices an emptied bucket.
+  private var reportTag: String?
   /// The `Lineage.choice` of the last round. What was reported or has failed before a choice no longer counts.
   private var choice: Int64 = 0
   private var setback: Setback?
@@ -63,6 +67,7 @@ package final class BackupRounds {
     guard choice != data.cluster.lineage.choice else { return }
     choice = data.cluster.lineage.choice
     report = nil
+    reportTag = nil
     settings = SettingsKeeper()
     setback = nil
   }
@@ -114,7 +119,13 @@ package final class BackupRounds {
         try BackupReport(answer.bytes)
       } then: { [self] result in
         if case .failure(let failure) = result, !failure.isLasting { return done(failure) }
+        if reportTag != nil, result.failure != nil {
+          tiers.verifyBackup(missing: key)
+          nextRenewal = .zero
+        }
+        reportTag = nil
         report = (try? result.get()) ?? BackupReport()
+        data.storage.losses.inherit([DataLoss](encoded: report?.losses ?? []))
         writeReport(catalog: catalog, done)
       }
     }
@@ -132,10 +143,22 @@ package final class BackupRounds {
       next.merge(news)
       let deleted = Set(data.cluster.image.topicsDeletedInBucket)
       next.reached = next.reached.filter { !deleted.contains($0.key.topic) }
+      next.losses = data.storage.losses.unacknowledged.filter { $0.group == nil }.encoded
       report = next
-      tiers.bucket.send(.put(key, next.encoded)) { result in
-        if case .failure(let failure) = result { return done(failure) }
+      store(next, catalog: catalog, done)
+    }
+  }
+
+  private func store(_ next: BackupReport, catalog: Uploader.Goal?, _ done: @escaping (ObjectFailure?) -> Void) {
+    tiers.bucket.send(.put(key, next.encoded, reportTag == nil ? .always : .replaces(reportTag))) { [self] result in
+      switch result {
+      case .success(let answer):
+        reportTag = answer.tag
         done(nil)
+      case .failure(let failure):
+        guard reportTag != nil, failure.kind == .conflict || failure.kind == .missing else { return done(failure) }
+        report = nil
+        writeReport(catalog: catalog, done)
       }
     }
   }

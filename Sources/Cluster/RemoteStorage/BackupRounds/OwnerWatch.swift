@@ -25,6 +25,7 @@ final class OwnerWatch {
   /// The other history's mark, while the bucket is known to be its.
   private var rival: Owner?
   private let startedAt: Instant
+  private var hasSeenOwner = false
 
   private var bucket: Bucket { tiers.bucket }
   private var cluster: ClusterView { data.cluster }
@@ -83,6 +84,8 @@ final class OwnerWatch {
       try Owner(bytes)
     } then: { [self] result in
       guard case .success(let (owner, tag)) = result else { return done(result.failure) }
+      if hasSeenOwner, tag == nil { tiers.verifyBackup(missing: bucket.layout.owner) }
+      hasSeenOwner = tag != nil
       if let owner { return next(owner, tag) }
       bucket.readCatalogOrigin { result in
         guard case .success(let (origin, _)) = result else { return done(result.failure) }

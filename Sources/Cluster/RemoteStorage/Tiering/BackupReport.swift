@@ -13,6 +13,8 @@ package struct BackupReport: Equatable, Sendable {
   package var interval: Int64 = 0
   /// Everything that was acknowledged before a goal's moment is below its end. This stays true when others lead.
   package var reached: [TopicIDPartition: Uploader.Goal] = [:]
+  /// The broker's unacknowledged `DataLoss` entries, encoded. Release 0.5 ignores a report that has any.
+  package var losses: [UInt8] = []
 
   package init() {}
 
@@ -41,6 +43,7 @@ package struct BackupReport: Equatable, Sendable {
         out.add(number)
       }
     }
+    if !losses.isEmpty { out.add(bytes: losses) }
     return out.finished()
   }
 
@@ -51,6 +54,7 @@ package struct BackupReport: Equatable, Sendable {
     for (id, start, end, at) in fields.list({ ($0.partition(), $0.offset(), $0.offset(), $0.number()) }) {
       reached[id] = Uploader.Goal(min(start, end)..<end, at: at)
     }
+    if !fields.isAtEnd { losses = fields.string() }
     try fields.finish()
   }
 }

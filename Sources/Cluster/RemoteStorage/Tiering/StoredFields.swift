@@ -95,8 +95,10 @@ struct FieldReader {
     (0..<min(size(), bytes.count / 8)).map { _ in read(&self) }
   }
 
+  var isAtEnd: Bool { position == bytes.count - 8 }
+
   func finish(_ isValid: Bool = true) throws(ObjectFailure) {
-    guard isSound, isValid, position == bytes.count - 8 else { throw .damaged(name) }
+    guard isSound, isValid, isAtEnd else { throw .damaged(name) }
   }
 }
 

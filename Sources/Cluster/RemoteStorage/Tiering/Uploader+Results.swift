@@ -37,6 +37,16 @@ extension Uploader {
 
   // MARK: pieces
 
+  /// The offsets of an upload that replace stored records, and so must have no gap. Compaction leaves gaps on purpose.
+  package func rangeToPreserve(in upload: Range<Offset>, _ log: Log) -> Range<Offset> {
+    var storedEnd = log.cleanedUpTo == nil ? manifest?.end : nil
+    if flaw("a hole is uploaded over the backup") { storedEnd = nil }
+    return upload.clamped(to: .zero..<(storedEnd ?? .zero))
+  }
+
+  /// Notes that the log has a gap which ends at `offset`.
+  package mutating func keepPieces(below offset: Offset) { mergeFloor = max(mergeFloor, offset) }
+
   /// Notes that the piece's object exists. Returns the manifest to publish, if there is one yet.
   ///
   /// - Parameter asked: the range of the step, and `log` its log.

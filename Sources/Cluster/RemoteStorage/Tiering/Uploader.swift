@@ -118,6 +118,10 @@ package struct Uploader: Sendable {
   package internal(set) var lost: [Piece] = []
   /// Whether the last merge did not fit into one piece.
   var refusesMerge = false
+  /// Pieces that begin below this offset are not merged, because they may have records that the log lacks.
+  var mergeFloor = Offset.zero
+  /// Whether the bucket has lost objects, and no goal was reached since.
+  package private(set) var isVerifying = false
   /// The oldest goal that is not reached yet, and the newest one.
   private var goals: [Goal] = []
   /// The newest goal that was reached.
@@ -235,6 +239,7 @@ package struct Uploader: Sendable {
     for piece in manifest.pieces.suffix(32).reversed() {
       total += piece.recordBytes
       guard total <= Self.mergedBytes, piece.base >= log.localStart, !refusesMerge else { break }
+      guard piece.base >= mergeFloor else { break }
       if total >= 4 * piece.recordBytes { start = piece.base }
     }
     return start
@@ -267,14 +272,24 @@ package struct Uploader: Sendable {
     if renewal == .awaitsGoal { renewal = .allowed }
   }
 
+  /// Notes that the bucket has lost other objects. The last goal counts again only after a claim and a sweep.
+  package mutating func verifyBackup() {
+    doubt()
+    guard let last = reached else { return }
+    goals = [last] + goals.suffix(1)
+    reached = nil
+    isVerifying = true
+  }
+
   package mutating func noteProgress() {
-    guard let manifest, suspects.isEmpty else { return }
+    guard let manifest, suspects.isEmpty, !(isVerifying && mayHaveLeftovers) else { return }
     let oldest = manifest.pieces.first?.base ?? manifest.start
     var uploadedEnd = manifest.end
     if flaw("a backup claims what it has not uploaded") { uploadedEnd = Offset(.max) }
     while let goal = goals.first, oldest >= goal.range.lowerBound, uploadedEnd >= goal.range.upperBound {
       reached = Goal(manifest.start..<manifest.end, at: goal.at)
       goals.removeFirst()
+      isVerifying = false
     }
   }
 }

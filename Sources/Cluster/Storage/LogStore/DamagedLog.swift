@@ -12,17 +12,18 @@ import Primitives
 /// | the log | the partition | effects |
 /// |---|---|---|
 /// | replaces one that is gone | others are in sync | unclean restart |
+/// | has new damage | there is no other replica | restart, which turns the damage into holes |
 /// | has new damage, found by upkeep | all replicas are in sync, and there are others | restart |
 /// | has new damage, found by a consumer | others are in sync | restart |
 /// | has new damage, found by a follower | there are other replicas | restart |
 /// | has new damage | | none yet |
 /// | has holes | this replica and others are in sync | restart |
 /// | has holes | only this replica is in sync, but there are others | it leads, and nobody reads past a hole |
-/// | has holes | there is no other replica | complete; the records are lost |
+/// | has holes | there is no other replica | complete once the backup was searched; the rest is lost |
 /// | is in doubt | this replica is in sync | complete |
 /// | has holes or is in doubt | another replica leads | cut where the doubt begins; the holes are copied |
 ///
-/// A leader gives up a hole once all other replicas wait for its records.
+/// A leader gives up a hole once it has searched the backup, and all other replicas wait for its records.
 package struct DamagedLog {
   /// Who found damage in a log that is in use. Later cases are more urgent.
   package enum Finder: Comparable, Sendable {
@@ -40,6 +41,8 @@ package struct DamagedLog {
     case damageFound(by: Finder)
     /// The next records that a follower needs are in this hole, or in none. `others` are all replicas but this one.
     case followerWaits(BrokerID, for: Range<Offset>?, others: [BrokerID])
+    /// The log has got all that the backup can supply. The next event decides about the remaining holes.
+    case backupSearched
   }
 
   package enum Effect: Equatable {
@@ -61,8 +64,13 @@ package struct DamagedLog {
   private var isReplacement: Bool
   /// Followers that lack damaged records, too, and the offset where these records end.
   private var lacking: [BrokerID: Offset] = [:]
+  /// Whether a backup may have the records of the holes.
+  package private(set) var awaitsBackup: Bool
 
-  init(isReplacement: Bool = false) { self.isReplacement = isReplacement }
+  init(isReplacement: Bool = false, hasBackup: Bool = false) {
+    self.isReplacement = isReplacement
+    awaitsBackup = hasBackup
+  }
 
   mutating func handle(_ event: Event, _ log: LogCondition) -> [Effect] {
     switch event {
@@ -78,8 +86,11 @@ package struct DamagedLog {
       return []
     case .followerWaits(let id, let hole, let others):
       lacking[id] = hole?.upperBound
-      guard let hole, others.allSatisfy({ lacking[$0] == hole.upperBound }) else { return [] }
+      guard let hole, !awaitsBackup, others.allSatisfy({ lacking[$0] == hole.upperBound }) else { return [] }
       return [.continueWithout(hole)]
+    case .backupSearched:
+      awaitsBackup = false
+      return []
     }
   }
 
@@ -98,13 +109,13 @@ package struct DamagedLog {
         case .consumer: hasOthersInSync
         case .follower: hasOtherReplicas
         }
-      return restarts ? [.restart(isUnclean: false)] : []
+      return restarts || !hasOtherReplicas ? [.restart(isUnclean: false)] : []
     }
     var effects: [Effect] = log.hasLostItsEnd && isInSync ? [.forgetLostEnd] : []
     guard log.hasHoles || log.doubtfulFrom != nil else { return effects }
     if isInSync {
       effects.append(.endMending)
-      if !log.hasHoles || !hasOtherReplicas {
+      if !log.hasHoles || (!hasOtherReplicas && !awaitsBackup) {
         effects.append(.countAsComplete(losesRecords: log.hasHoles))
       } else if hasOthersInSync {
         effects.append(.restart(isUnclean: false))

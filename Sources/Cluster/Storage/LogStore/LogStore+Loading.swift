@@ -60,6 +60,7 @@ extension LogStore {
     try finish(replay)
     let knownEnds = recoveryPoints.merging(checkpoints.highWatermarksAtStart, uniquingKeysWith: max)
     shortenedLogs = Set(knownEnds.filter { open[$0]?.logEndOffset ?? .zero < $1 }.keys)
+    suspectShortenedLogs(knownEnds: knownEnds)
     log.info("logs opened", "partitions=\(count) clean=\(wasCleanShutdown) scanned_bytes=\(scanned)")
     if let first = retired.strays.folders.first {
       log.warn("folders are set aside", "folders=\(retired.strays.folders.count) names=\"*-stray\" first=\(first.name)")

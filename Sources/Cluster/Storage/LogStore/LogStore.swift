@@ -3,6 +3,7 @@ import Journaling
 import Machine
 import Metadata
 import Primitives
+import Redundancy
 import Settings
 
 /// The logs of this node's partitions: opens them at the start, and creates, removes and closes them.
@@ -126,7 +127,9 @@ package final class LogStore {
   }
 
   /// The state machine for a log that its partition has claimed.
-  package func repair(of name: TopicPartition) -> DamagedLog { DamagedLog(isReplacement: lacking.remove(name) != nil) }
+  package func repair(of name: TopicPartition, hasBackup: Bool = false) -> DamagedLog {
+    DamagedLog(isReplacement: lacking.remove(name) != nil, hasBackup: hasBackup)
+  }
 
   /// Passes an event to a log's state machine, and carries out its decisions.
   ///
@@ -153,18 +156,42 @@ package final class LogStore {
       case .beginMending: log.beginMending()
       case .endMending: log.endMending()
       case .countAsComplete(let losesRecords):
-        if losesRecords {
-          self.log.error("records are lost: they were damaged, and there is no other replica", "partition=\(name)")
-        }
+        if losesRecords { try giveUp(log.damaged, of: log, name) }
         try log.settleDoubt()
-      case .continueWithout(let hole):
-        self.log.error(
-          "no replica has the damaged records; the log continues without them",
-          "partition=\(name) from=\(hole.lowerBound) to=\(hole.upperBound)")
-        try log.giveUpDamage(behind: hole.lowerBound)
+      case .continueWithout(let hole): try giveUp([hole], of: log, name)
       }
     }
     return effects
+  }
+
+  /// Records the loss before the log forgets its holes.
+  private func giveUp(_ holes: [Range<Offset>], of partition: PartitionLog, _ name: TopicPartition) throws(LogError) {
+    for hole in holes {
+      log.error(
+        "records are lost: neither a replica nor a backup has them, and the log continues without them",
+        "partition=\(name) from=\(hole.lowerBound) to=\(hole.upperBound)")
+      if flaw("data loss is not recorded") { continue }
+      losses.recordSoon(DataLoss(.corrupt, name, hole, at: wallClock))
+    }
+    try losses.flush()
+    for hole in holes {
+      try partition.markLostEnd(hole, now: wallClock)
+      if partition.damaged.contains(where: { $0.overlaps(hole) }) {
+        try partition.giveUpDamage(behind: hole.lowerBound)
+      }
+    }
+  }
+
+  /// Notes the offsets that logs lack below the ends in their checkpoints.
+  func suspectShortenedLogs(knownEnds: [TopicPartition: Offset]) {
+    let starts = checkpoints.offsets(in: .logStart)
+    let missing = shortenedLogs.compactMap { name -> DataLoss? in
+      let end = open[name]?.logEndOffset ?? starts[name] ?? .zero
+      guard let known = knownEnds[name], end < known else { return nil }
+      return DataLoss(.truncated, name, end..<known, at: wallClock)
+    }
+    // A full disk must not prevent the start. The ledger retries the write.
+    try? losses.suspect(missing)
   }
 
   /// Prepares the creation of a new partition's log, which another thread then carries out.
@@ -252,6 +279,10 @@ package final class LogStore {
   ///
   /// - Parameter deleted: topics whose deletion this broker has read in the metadata log.
   package func removeStrays(keeping image: MetadataImage, deleted: Set<TopicID>) {
+    losses.dismissSuspected(unless: { name in
+      let id = image.topicID(name.topic).map { TopicIDPartition($0, name.partition) }
+      return id.flatMap { image.partition($0) }?.replicas.contains(nodeID) == true
+    })
     // Sorting all logs would take long if there are very many.
     let strays = unclaimed.filter { name, found in
       image.topic(found.id.topic)?.name != name.topic
@@ -425,7 +456,9 @@ package final class LogStore {
       let isSure = open.values.allSatisfy { $0.doubtfulFrom == nil }
       guard failures.isEmpty, isSure else { return }
       try journal?.remove()
-      if checkpoints.beingSynced.isEmpty, !mustEndUncleanly { try directory.markCleanShutdown(brokerEpoch: brokerEpoch) }
+      if checkpoints.beingSynced.isEmpty, !mustEndUncleanly {
+        try directory.markCleanShutdown(brokerEpoch: brokerEpoch)
+      }
     } catch {
       log.error("clean-shutdown mark cannot be written", "reason=\"\(error)\"")
     }

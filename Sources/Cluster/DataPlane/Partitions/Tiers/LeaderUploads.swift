@@ -1,7 +1,9 @@
 import CommitLog
 import Histories
+import LogStore
 import Machine
 import Primitives
+import Redundancy
 import Settings
 import Tiering
 
@@ -22,6 +24,8 @@ final class LeaderUploads {
   private var isDeleting = false
   private lazy var search = PieceSearch(bucket, core.id)
   private let began: Int64
+  /// The log's end when this leadership began.
+  let initialEnd: Offset
   /// The `Lineage.choice` when it began. By the next one, another history may have replaced the manifest.
   private let choice: Int64
 
@@ -33,6 +37,7 @@ final class LeaderUploads {
   init(_ partition: HostedPartition, _ tiers: Tiers) {
     self.partition = partition
     self.tiers = tiers
+    initialEnd = partition.log.logEndOffset
     began = tiers.data.loop.wallClock
     choice = tiers.data.cluster.lineage.choice
     core = Uploader(
@@ -56,7 +61,7 @@ final class LeaderUploads {
     facts.end = log.logEndOffset
     var stable = log.lastStableOffset(highWatermark: partition.highWatermark)
     if flaw("uploads pass open transactions") { stable = partition.highWatermark }
-    facts.stableEnd = min(stable, log.damaged.first?.lowerBound ?? facts.end)
+    facts.stableEnd = min(stable, (log.damaged + log.damagedSegments).map(\.lowerBound).min() ?? facts.end)
     facts.closedEnd = log.config.isTiered ? log.activeSegmentOffset : .zero
     facts.epochs = log.epochs
     facts.cleanedUpTo = log.config.compacts && !log.hasOffloadedRecords ? log.cleanedUpTo : nil
@@ -123,6 +128,8 @@ final class LeaderUploads {
           data.log.error(
             "the bucket has records that this leader lacks; they are set aside",
             "partition=\(partition.name) from=\(next.end) to=\(stored.end) folder=\(bucket.layout.folder(of: core.id))")
+          let lost = min(next.end, stored.end)..<stored.end
+          data.storage.losses.recordSoon(DataLoss(.truncated, partition.name, lost, at: data.wallClock))
         }
         publish(next, done)
       }
@@ -214,6 +221,7 @@ final class LeaderUploads {
   /// Another part has read the manifest.
   func saw(tag: String?) { if tag != self.tag { core.doubt() } }
   func suspect(_ piece: Piece) { core.suspect(piece) }
+  func verifyBackup() { core.verifyBackup() }
 
   private func sweep(_ done: @escaping PartitionTier.Done) {
     let folder = bucket.layout.folder(of: core.id)
@@ -236,17 +244,23 @@ final class LeaderUploads {
     do throws(LogError) {
       excerpt = try log.excerpt(from: range.lowerBound, upTo: range.upperBound, maxBytes: Piece.fullBytes, maxFiles: 32)
     } catch { return tier.failed(error, done) }
-    upload(excerpt, done) { [self] piece in publish(core.uploaded(piece, asked: range, facts), done) }
+    let replaced = core.rangeToPreserve(in: excerpt.from..<excerpt.end, facts)
+    upload(excerpt, preserving: replaced, done) { [self] in publish(core.uploaded($0, asked: range, facts), done) }
   }
 
   /// Calls `next` when the object is stored, and `done` otherwise.
-  private func upload(_ excerpt: LogExcerpt, _ done: @escaping PartitionTier.Done, next: @escaping (Piece) -> Void) {
+  ///
+  /// - Parameter replaced: offsets that the bucket already has. Nothing is stored if the excerpt lacks any of them.
+  private func upload(
+    _ excerpt: LogExcerpt, preserving replaced: Range<Offset> = .zero ..< .zero, _ done: @escaping PartitionTier.Done,
+    next: @escaping (Piece) -> Void
+  ) {
     producers(at: excerpt.from, done) { [self] producers in
       let draft = newPiece(excerpt.from..<excerpt.end)
       let expiration = log.config.producerIDExpirationMs
       let spare = Parcel(tiers.spareBuffer)
       tiers.spareBuffer = []
-      data.loop.offload { () -> (Piece, [UInt8], ProducerStateTable)? in
+      data.loop.offload { () -> (Piece, [UInt8], ProducerStateTable, gapEnd: Offset?)? in
         var piece = draft
         var bytes = spare.open()
         // With room for the index and for the next piece. Pages that are never written cost nothing.
@@ -254,11 +268,17 @@ final class LeaderUploads {
         guard (try? excerpt.read(into: &bytes)) != nil,
           let after = piece.seal(&bytes, aborted: excerpt.aborted, producers: producers, producerExpiration: expiration)
         else { return nil }
-        return (piece, bytes, after)
+        let gapEnd = bytes[..<piece.recordBytes].withUnsafeBytes { Piece.endOfLastGap(in: $0, within: replaced) }
+        return (piece, bytes, after, gapEnd)
       } then: { [self] sealed in
         guard isCurrent else { return done(nil) }
-        guard let (piece, bytes, after) = sealed else {
+        guard let (piece, bytes, after, gapEnd) = sealed else {
+          _ = partition.confirmDamage(by: .upkeep) { () throws(LogError) in try log.confirmDamage(in: excerpt) }
           return done(ObjectFailure(.damaged, "the log is damaged between offsets \(excerpt.from) and \(excerpt.end)"))
+        }
+        if let gapEnd {
+          core.keepPieces(below: gapEnd)
+          return done(nil)
         }
         store(piece, bytes, done) { [self] stored in
           lastProducers = (stored.end, after)
@@ -356,6 +376,7 @@ final class LeaderUploads {
     if let lost = core.lost.first {
       return "the object \(lost.name) with offsets \(lost.base) to \(lost.end - 1) is missing or damaged"
     }
+    if core.isVerifying { return "objects have disappeared from the bucket, so the backup is being rebuilt" }
     // Nothing mends this, so it is reported only for an hour.
     guard let manifest, let end = manifest.setAside.last?.end, manifest.asideReason == .lost, !partition.isMirror,
       data.storage.retentionTime.subtracting(clamping: manifest.setAsideAt) < 3_600_000

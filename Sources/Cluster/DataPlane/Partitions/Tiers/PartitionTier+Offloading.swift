@@ -1,5 +1,6 @@
 import CommitLog
 import Histories
+import LogStore
 import Machine
 import Primitives
 import Tiering
@@ -145,6 +146,9 @@ extension PartitionTier {
     partition.awaitsBucketUntil = nil
     for var batch in index?.markers(for: log.producers, after: piece, now: data.wallClock) ?? [] {
       _ = batch.withUnsafeMutableBytes { partition.append($0, from: .coordinator(records: 1), replicated: nil) }
+    }
+    if let start = uploads?.initialEnd, start < piece.end {
+      data.storage.losses.noteRestored(start..<piece.end, of: partition.name)
     }
     data.log.warn("lost records were found in the bucket", "partition=\(partition.name) end=\(piece.end)")
   }

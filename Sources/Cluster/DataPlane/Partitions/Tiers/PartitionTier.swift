@@ -44,13 +44,15 @@ final class PartitionTier {
     return leadership
   }
 
+  private var needsRepair: Bool { partition.awaitsRepairFromBackup && data.cluster.knowsHistory }
+
   func hasWork(at now: Instant) -> Bool {
     guard partition.isServed else { return false }
     if now >= partition.awaitsBucketUntil ?? .distantFuture || !partition.isLeader { partition.awaitsBucketUntil = nil }
     if case .refused = tiers.ownership { partition.awaitsBucketUntil = nil }
     if partition.isLeader || log.copiedUpTo >= leaderStart ?? .zero { leaderStart = nil }
     if now >= nextRetention, tiers.ownership != .unknown { applyRetention(at: now) }
-    guard leaderStart != nil || uploads?.hasStep(at: now) == true else {
+    guard leaderStart != nil || needsRepair || uploads?.hasStep(at: now) == true else {
       if uploads?.isHalted != true { setback = nil }
       return isRetentionDue
     }
@@ -71,7 +73,9 @@ final class PartitionTier {
       setback = noted(failure, after: setback)
       done()
     }
-    if let uploads {
+    if needsRepair {
+      HoleRepair(self).run(finish)
+    } else if let uploads {
       // A claim succeeds even if all uploads fail. That does not end the setback.
       uploads.perform { [self] isProgress, failure in
         if failure != nil || isProgress || setback == nil { finish(failure) } else { done() }

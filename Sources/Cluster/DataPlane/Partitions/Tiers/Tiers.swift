@@ -116,6 +116,12 @@ package final class Tiers {
     }
   }
 
+  /// Lets all leaders check their manifests and pieces, because an object has disappeared from the bucket.
+  package func verifyBackup(missing key: String) {
+    data.log.warn("an object has disappeared from the bucket, so the backup is verified", "key=\(key)")
+    for tier in tiers.values { tier.uploads?.verifyBackup() }
+  }
+
   package var isIdle: Bool { working == 0 }
   package var reached: [TopicIDPartition: Uploader.Goal] { tiers.compactMapValues(\.reached) }
 

@@ -1,4 +1,6 @@
 import BackupRounds
+import CommitLog
+import LogStore
 import Machine
 import MirrorLinks
 import Partitions
@@ -6,6 +8,7 @@ import Peers
 import Primitives
 import Redundancy
 import Secrets
+import Security
 import Settings
 import Wire
 
@@ -41,9 +44,28 @@ final class LogsHandler {
     return !cluster.lineage.isEmpty && cluster.fileValues[Setting.remoteLogStorageSystemEnable.name] == nil
   }
 
+  private var storageReport: StorageReport {
+    let storage = partitions.data.storage
+    var report = StorageReport()
+    report.losses = storage.losses.unacknowledged + partitions.all.flatMap(\.rangesUnderRepair).sorted { $0.name < $1.name }
+    report.isDiskFull = storage.room.isFull
+    return report
+  }
+
+  /// Returns the error, if there is one.
+  private func acknowledge(_ losses: [DataLoss], _ context: RequestContext) -> ErrorCode? {
+    guard !losses.isEmpty else { return nil }
+    guard context.access?.allowsOnCluster(.alter) != false else { return .clusterAuthorizationFailed }
+    do throws(LogError) { try partitions.data.storage.losses.acknowledge(losses) } catch { return .kafkaStorageError }
+    partitions.data.log.info("data loss acknowledged", "ranges=\(losses.count)")
+    return nil
+  }
+
   func describeLogDirs(_ context: RequestContext, _ request: DescribeLogDirsRequest) {
+    if let code = acknowledge(request.acknowledgedLosses, context) { return context.reply(DescribeLogDirsResponse(code)) }
     if request.wantsMirrors {
       let isBucketMissing = isBucketMissing
+      let storageReport = storageReport
       let topics = Set(request.topics?.map(\.topic) ?? [])
       let search = SetAsideSearch(topics: topics, partitions, bucketAddress: store?.address)
       let powerReport = power?.report(partitions.data.cluster)
@@ -56,6 +78,7 @@ final class LogsHandler {
         response.power = powerReport
         response.loginTrouble = loginTrouble
         response.report(shares: shareReports)
+        response.storage = storageReport
         if let search { response.results = search.results() }
         return response
       }

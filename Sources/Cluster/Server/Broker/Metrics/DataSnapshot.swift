@@ -1,6 +1,8 @@
 import Groups
+import LogStore
 import Partitions
 import Primitives
+import Redundancy
 import Security
 import Wire
 
@@ -26,6 +28,7 @@ package struct DataSnapshot: Sendable {
   var shareSessions = 0
   var mirrors: [MirrorStatus] = []
   var bucket: Tiers.Figures?
+  var lostRanges = 0
   var fetchSessions = 0
   var fetchSessionPartitions = 0
   var fetchSessionEvictions = 0
@@ -57,6 +60,7 @@ extension BrokerRole {
     result.shareSessions = handlers.shareFetch.sessionCount
     result.mirrors = handlers.mirrors.statuses
     result.bucket = backup?.figures
+    result.lostRanges = data.storage.losses.unacknowledged.count { $0.group == nil }
     result.fetchSessions = handlers.fetchSessions.cache.count
     result.fetchSessionPartitions = handlers.fetchSessions.cache.partitionCount
     result.fetchSessionEvictions = handlers.fetchSessions.cache.evictions

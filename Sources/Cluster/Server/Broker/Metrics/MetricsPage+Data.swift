@@ -13,6 +13,8 @@ extension MetricsPage {
     writeTransactions(data)
     writeMirrors(data.mirrors)
     writeBucket(data.bucket)
+    page.metric("streamsocial_data_loss_ranges", .gauge, "Lost offset ranges that no operator has acknowledged.")
+    page.sample(Double(data.lostRanges))
   }
 
   private mutating func writeTopics(_ data: DataSnapshot) {

@@ -156,6 +156,7 @@ package struct BucketCommand {
   private func check(_ restoration: Restoration, _ text: RestoreText) throws {
     let findings = try restoration.check(knowsNodes: origin != .bucketAlone)
     show(findings.json(command: text.command(giving:)), text.report(findings))
+    warnOfOtherBackups(restoration, findings, text)
     if let complaint = text.complaint(about: findings) { throw ConfigurationError(complaint) }
     Terminal.printError("Every record was read, and none is damaged. Nothing was changed.")
   }
@@ -165,7 +166,14 @@ package struct BucketCommand {
     for restoration in restorations { _ = try restoration.checkDirectory() }
     guard let findings = try restorations.map({ try $0.run() }).last else { return }
     show(findings.json(command: text.command(giving:)), text.report(findings))
+    warnOfOtherBackups(restorations[0], findings, text)
     for line in try text.nextSteps(after: findings, on: nodes) { Terminal.printError(line) }
+  }
+
+  private func warnOfOtherBackups(_ restoration: Restoration, _ findings: RestoreFindings, _ text: RestoreText) {
+    // The credentials may not cover other clusters' objects.
+    guard let others = try? restoration.otherBackups(than: findings), !others.isEmpty else { return }
+    Terminal.printError(text.warning(about: others, beside: findings))
   }
 
   // MARK: log download

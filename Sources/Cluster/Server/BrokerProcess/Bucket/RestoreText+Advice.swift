@@ -28,7 +28,7 @@ extension RestoreText {
     }
     lines.append(
       isUp
-        ? "Next, with the bucket's --broker-property options: " + clusterCommand("up")
+        ? "Next: " + clusterCommand("up")
         : "Next: restore the nodes that are left, and then start all of them.")
     return lines
   }
@@ -41,6 +41,10 @@ extension RestoreText {
         If the cluster runs, move the damaged objects out of the bucket. Within 15 intervals of the backup, the leaders upload again what their disks have.
         A restore without these records: \(command.typed) --read-all --allow-loss
         """
+    }
+    if !findings.dataLoss.isEmpty {
+      return "the cluster has lost records. Nothing was changed. To review and acknowledge that: "
+        + clusterCommand("losses")
     }
     if findings.usesSpareCatalog || findings.partitions.contains(where: { !$0.badObjects.isEmpty }) {
       return "the backup is damaged, but a restore loses no record by that. Nothing was changed."
@@ -58,8 +62,26 @@ extension RestoreText {
     return "the folder \(bucket.url)\(cluster)/" + (command ?? "")
   }
 
+  private var again: String { command.typed + (command.flags.contains(.check) ? " --check" : "") }
+
+  /// For nodes that have started as a new cluster, and so have a backup of their own beside the one that is wanted.
+  func warning(about others: [RestoreRefusal.Choice], beside findings: RestoreFindings) -> String {
+    let step = command.flags.contains(.check) ? "To check one" : "To restore one instead, empty the nodes' directories"
+    return "warning: this is the backup of the nodes' own cluster, \(findings.cluster). The bucket also has backups of "
+      + "other clusters. \(step):" + list(others)
+  }
+
+  private func list(_ choices: [RestoreRefusal.Choice]) -> String {
+    let lines = choices.map { choice -> String in
+      let time = choice.writtenAt.map(Self.time) ?? "at an unknown time"
+      let size = choice.writtenAt == nil ? "" : "\(choice.topics) topics, \(choice.offsets) offsets, "
+      let copy = choice.original.map { "a copy of \($0), " } ?? ""
+      return "\n  \(size)\(copy)last written \(time): \(again) --cluster \(Shell.word(choice.cluster))"
+    }
+    return ControlCharacters.escaped(lines.joined())
+  }
+
   func explanation(of refusal: RestoreRefusal) -> String {
-    let again = command.typed + (command.flags.contains(.check) ? " --check" : "")
     switch refusal {
     case .directoryNotEmpty(let path):
       return "\(path) is not empty. A restore never replaces data: move it away first"
@@ -77,12 +99,7 @@ extension RestoreText {
       return "the object \(key) is missing or damaged, and has no sound spare. No topic can be restored without it. "
         + "If the cluster still has its disks, restart it. Otherwise put the object back from a copy"
     case .severalBackups(let choices):
-      let lines = choices.map { choice -> String in
-        let time = choice.writtenAt.map(Self.time) ?? "at an unknown time"
-        let copy = choice.original.map { "a copy of \($0), " } ?? ""
-        return "\n  \(copy)last written \(time): \(again) --cluster \(Shell.word(choice.cluster))"
-      }
-      return ControlCharacters.escaped("the bucket has backups of several clusters. Choose one:" + lines.joined())
+      return "the bucket has backups of several clusters. Choose one:" + list(choices)
     case .otherID(let old, let own):
       return """
         the backup is of cluster \(old), but these nodes have the id \(own). Nothing was restored.

@@ -61,7 +61,7 @@ extension PartitionLog {
     guard !damaged.isEmpty || hasDamageToMend else { return }
     damaged = []
     isMending = false
-    hasDamageToMend = false
+    damagedSegments = []
     try writeDamage()
   }
 
@@ -70,6 +70,22 @@ extension PartitionLog {
     guard let index = damaged.firstIndex(where: { $0.upperBound > offset }) else { return }
     damaged.remove(at: index)
     try writeDamage()
+  }
+
+  /// Puts an empty batch, like those that compaction leaves, at the end of a hole that no batch follows. Without it,
+  /// followers and consumers could not advance to the log's end.
+  package func markLostEnd(_ hole: Range<Offset>, now: Int64) throws(LogError) {
+    if flaw("nothing follows a lost end") { return }
+    guard segments[segmentIndex(for: hole.upperBound)...].allSatisfy({ $0.size == 0 }) else { return }
+    let last = hole.upperBound - 1
+    var builder = RecordBatchBuilder(baseOffset: last, leaderEpoch: epochs.epoch(at: last) ?? .zero)
+    builder.appendTime = now
+    var patch = beginPatch()
+    defer { patch.discard() }
+    let batch: [UInt8]
+    do { batch = try builder.build() } catch { throw .invalidBatch(error.message) }
+    try io { () throws(FileError) in try patch.stage(batch[...], within: last..<hole.upperBound) }
+    _ = try apply(patch, now: now)
   }
 
   /// Call it after the log was truncated to `end`.
@@ -87,7 +103,7 @@ extension PartitionLog {
     try writeDamage()
   }
 
-  private func writeDamage() throws(LogError) {
+  func writeDamage() throws(LogError) {
     if damaged.isEmpty { isMending = false }
     try DamageNote(directory: directory, fileSystem: fileSystem).write(damaged)
   }
@@ -166,12 +182,16 @@ extension PartitionLog {
       if start / Self.bytesBetweenSyncs != segment.size / Self.bytesBetweenSyncs { try segment.sync() }
       for (header, position) in headers {
         try segment.index(header, at: start + position, interval: config.indexIntervalBytes)
-        epochs.insert(header.leaderEpoch, at: header.baseOffset)
-        // If these are a producer's last batches, it may send them again.
-        if header.hasProducerID, producers.producer(header.producerID)?.lastOffset ?? .none < header.baseOffset {
-          producers.update(header)
-        }
+        noteInserted(header)
       }
     }
+  }
+
+  /// Updates the epochs and producers for a batch that was inserted into a hole.
+  func noteInserted(_ header: RecordBatchHeader) {
+    epochs.insert(header.leaderEpoch, at: header.baseOffset)
+    guard header.hasProducerID, !header.isTransactional else { return }
+    // If these are a producer's last batches, it may send them again.
+    if producers.producer(header.producerID)?.lastOffset ?? .none < header.baseOffset { producers.update(header) }
   }
 }

@@ -58,7 +58,9 @@ public final class PartitionLog {
   /// Whether a follower copies the missing records before it continues at the log's end. See ``copiedUpTo``.
   @exclusivity(unchecked) public internal(set) var isMending = false
   /// Whether damage was found since the log was opened. It is repaired when the log is opened the next time.
-  public internal(set) var hasDamageToMend = false
+  public var hasDamageToMend: Bool { !damagedSegments.isEmpty }
+  /// The offsets of the segments with such damage.
+  package internal(set) var damagedSegments: [Range<Offset>] = []
   /// Whether a write or sync has failed. See the description of this type.
   @exclusivity(unchecked) public internal(set) var hasFailed = false
 

@@ -113,6 +113,15 @@ extension PartitionLog {
     return try confirmDamage(at: LogCheck.Place(segment: segment, position: position), length: 1)
   }
 
+  /// Records damage that a reader of `excerpt` has found. Returns false if there is none.
+  package func confirmDamage(in excerpt: LogExcerpt) throws(LogError) -> Bool {
+    for segment in segments[segmentIndex(for: excerpt.from)...] where segment.baseOffset < excerpt.end {
+      let place = LogCheck.Place(segment: segment, position: try segment.find(excerpt.from)?.position ?? 0)
+      if try confirmDamage(at: place, length: excerpt.bytes) { return true }
+    }
+    return false
+  }
+
   private func confirmDamage(at place: LogCheck.Place, length: Int) throws(LogError) -> Bool {
     guard let index = segments.firstIndex(where: { $0 === place.segment }),
       check(at: index, place, maxBytes: length)?.perform(least: 2).isDamaged == true
@@ -123,7 +132,9 @@ extension PartitionLog {
 
   /// Records that the segment at `offset` is damaged. It is repaired when the log is opened the next time.
   private func noteDamage(in offset: Offset) throws(LogError) {
-    hasDamageToMend = true
+    if !damagedSegments.contains(where: { $0.lowerBound == offset }) {
+      damagedSegments.append(offset..<(segments.first { $0.baseOffset > offset }?.baseOffset ?? logEndOffset))
+    }
     try DamageNote(directory: directory, fileSystem: fileSystem).add(offset..<offset)
   }
 }

@@ -187,11 +187,22 @@ struct LogRepair {
     // Begin with the last group. If this is interrupted, the next start finds the rest of the damage before it.
     for stretch in stretches.dropFirst(keepsFirst ? 1 : 0).reversed() {
       made.insert(try copy(stretch, by: opener), at: 0)
+      try moveAbortedTransactions(to: made[0])
     }
     try segment.truncate(
       at: keepsFirst ? stretches[0].bytes.upperBound : 0, offset: keepsFirst ? stretches[0].end : segment.baseOffset)
     try io { () throws(FileError) in try segment.file.sync() }
     return made
+  }
+
+  /// Readers look for an abort only in the segment that they read, and in later ones.
+  private func moveAbortedTransactions(to later: LogSegment) throws(LogError) {
+    let rows = try segment.abortedTransactions().filter { $0.lastOffset >= later.baseOffset }
+    guard !rows.isEmpty else { return }
+    try later.truncateTransactions(to: .zero)
+    for row in rows { try later.append(row) }
+    try later.sync()
+    try segment.truncateTransactions(to: later.baseOffset)
   }
 
   private func copy(_ stretch: Stretch, by opener: LogOpener) throws(LogError) -> LogSegment {
