@@ -302,8 +302,9 @@ def kafka_without_agent(folder: pathlib.Path) -> pathlib.Path:
 
 
 def is_whole(status: Mapping[str, Any]) -> bool:
-    """Whether the cluster is healthy, or only a mirror degrades it."""
-    if status["verdict"] != "degraded" or not any(reason.startswith("mirror ") for reason in status["reasons"]):
+    """Whether the cluster is healthy, or only a mirror or unacknowledged data loss degrades it."""
+    tolerated = ("mirror ", "records are lost")
+    if status["verdict"] != "degraded" or not any(reason.startswith(tolerated) for reason in status["reasons"]):
         return status["verdict"] == "healthy"
     partitions = [partition for topic in status["topics"] for partition in topic["partitions"]]
     return (

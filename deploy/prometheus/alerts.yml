@@ -504,6 +504,15 @@ groups:
           summary: 'The mirror {{ $labels.mirror }} does not keep up with its source'
           description: 'Check the link. If the source is gone: streamsocial mirror promote {{ $labels.mirror }}'
 
+      - alert: DataLoss
+        expr: sum(streamsocial_data_loss_ranges{job="kafka"}) > 0
+        labels: {severity: page}
+        annotations:
+          summary: A partition has lost records
+          description: >-
+            Neither a replica nor the backup could supply them. List the offset ranges, and then acknowledge them:
+            streamsocial losses
+
       - alert: BucketFailing
         # The second part finds brokers without the bucket.
         expr: >-

@@ -859,6 +859,21 @@ tests:
         expr: 'count by (mirror, severity) (ALERTS{alertname="MirrorBehind",alertstate="firing"})'
         exp_samples: []
 
+  - name: Records are lost, and an operator acknowledges it
+    interval: 5s
+    input_series:
+      - {series: 'streamsocial_data_loss_ranges{job="kafka",instance="127.0.0.1:9404"}', values: '0x3 1x5 0x5'}
+    promql_expr_test:
+      - eval_time: 10s
+        expr: 'count by (severity) (ALERTS{alertname="DataLoss",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 35s
+        expr: 'count by (severity) (ALERTS{alertname="DataLoss",alertstate="firing"})'
+        exp_samples: [{labels: '{severity="page"}', value: 1}]
+      - eval_time: 70s
+        expr: 'count by (severity) (ALERTS{alertname="DataLoss",alertstate="firing"})'
+        exp_samples: []
+
   - name: The bucket fails for a minute
     interval: 5s
     input_series:

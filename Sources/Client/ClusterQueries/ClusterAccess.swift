@@ -65,7 +65,7 @@ package final class ClusterAccess {
   }
 
   /// Sends the request to every living broker. The results are in the order of `metadata.addresses`.
-  func sendToAll<Request: RequestMessage>(
+  package func sendToAll<Request: RequestMessage>(
     _ request: Request, versions: ClosedRange<Int16> = 0...Int16.max
   ) -> [Result<Request.Response, QueryError>] {
     link.send(metadata.addresses.map { ($0, request) }, versions: versions)

@@ -26,7 +26,9 @@ enum Commands {
       Topics.command, Produce.command, Consume.command, ConsumerGroups.command, TransactionsCommand.command,
     ],
     "Commands to grow a cluster": [Join.command, Nodes.command, Voters.command, Balance.command, Replicate.command],
-    "Commands to copy and repair": [MirrorCommand.command, BucketCommands.restore, BucketClaim.command, LogDump.command],
+    "Commands to copy and repair": [
+      MirrorCommand.command, BucketCommands.restore, BucketClaim.command, LogDump.command, Losses.command,
+    ],
     "Commands for security": [Users.command, Acls.command, Certificates.command],
     "Commands to try failures": [TrafficCommand.command, Operate.kill, Operate.pause, Operate.resume, Operate.start],
     "Commands for your shell": [completion],

@@ -47,6 +47,20 @@ import Testing
     #expect(look { $0.logDirectories = [Self.told(free: 5 << 30)] }.verdict.word == .healthy)
   }
 
+  @Test mutating func aFullDiskComesFirstAndALowOneIsNamed() {
+    let low = look { $0.logDirectories = [Self.told(free: 14 << 20)] }.verdict
+    #expect(low.sentence.contains("broker 2 has 14 MB of disk left"))
+    let full = look { $0.logDirectories = [Self.told(free: 0)] }.verdict
+    #expect(full.sentence.hasPrefix("DEGRADED: the disk is full on broker 2;"))
+    #expect(!full.sentence.contains("writes continue"))
+    #expect(full.headline == "The disk is full on broker 2.")
+  }
+
+  @Test mutating func metricsPagesThatFailAlikeAreOneReason() {
+    let reasons = look { $0.metricsFailures = [1: "timed out", 3: "timed out"] }.verdict.reasons
+    #expect(reasons.map(\.text) == ["the metrics pages of brokers 1, 3 do not answer (timed out)"])
+  }
+
   /// Large pages are read only every fifth round. Their values must not disappear in between.
   @Test mutating func valuesOfAPageStayValidUntilTheNextReading() {
     _ = look { $0.metrics = [Self.page(free: 100 << 20, used: 7, lost: 2)] }

@@ -55,6 +55,9 @@ struct AlertRule: Sendable {
   /// All rules. Problems that affect users, or soon will, fire with the first model. Problems that may pass by
   /// themselves must last. `CanarySlow` must last longer than a change of leader takes.
   static let all: [AlertRule] = [
+    AlertRule("DiskFull", .critical, firesAfter: 0, clearsAfter: 5_000, diskFull),
+    AlertRule("DataLoss", .critical, firesAfter: 0, clearsAfter: 5_000, dataLoss),
+    AlertRule("DataCorrupt", .critical, firesAfter: 0, clearsAfter: 5_000, dataCorrupt),
     AlertRule("GatewayDown", .critical, firesAfter: 0, clearsAfter: 5_000, gatewayDown),
     AlertRule("WritesFailing", .critical, firesAfter: 0, clearsAfter: 5_000, writesFailing),
     AlertRule("ClusterUnreachable", .critical, firesAfter: 0, clearsAfter: 2_000, clusterUnreachable),

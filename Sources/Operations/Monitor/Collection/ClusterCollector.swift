@@ -1,4 +1,5 @@
 import KafkaClient
+import Redundancy
 import Wire
 
 /// Collects everything that the model needs, once in each round. It asks one broker for metadata. Then it asks all
@@ -33,6 +34,7 @@ actor ClusterCollector {
   private var source: Int32?
   private var minISR: [String: Int] = [:]
   private var syncRules: [String: PowerView.SyncRule] = [:]
+  private var storageReports: [Int32: StorageReport] = [:]
   private var minISRAskedAt: Int64 = 0
   private var round = 0
   private var largePages: Set<Int32> = []
@@ -112,6 +114,9 @@ actor ClusterCollector {
     }
     observation = await MirrorWatch.complete(observation, probes: probes, by: deadline)
     observation.syncRules = syncRules
+    let holders = observation.metadata?.replicaHolders
+    observation.storage.merge(storageReports.filter { holders?.contains($0.key) != false }) { new, _ in new }
+    storageReports = observation.storage
     observation = await transactions.complete(observation, probes: probes, isOnlyLook: confirms, by: deadline)
     observation.wasStarved = starvation.end()
     (observation.metrics, observation.metricsFailures) = await pages.value

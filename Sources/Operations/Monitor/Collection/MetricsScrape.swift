@@ -53,9 +53,11 @@ struct MetricsScrape: Sendable {
     // Brokers are in the same network, so do not use a proxy.
     request.usesProxies = false
     let answer: WebRequest.Answer
-    do throws(WebRequest.Failure) { answer = try request.send() } catch { throw Failure(reason: error.reason) }
+    do throws(WebRequest.Failure) { answer = try request.send() } catch {
+      throw Failure(reason: error.isTimeout ? "timed out" : error.isRefusal ? "connection refused" : "connection failed")
+    }
     guard answer.status == 200 else { throw Failure(reason: "it answers \(answer.status)") }
-    if let interruption = answer.interruption { throw Failure(reason: interruption) }
+    if answer.interruption != nil { throw Failure(reason: "the response is incomplete or too large") }
     do throws(PrometheusPageError) {
       return (metrics(try PrometheusPage(parsing: answer.body, keeping: Self.names)), answer.body.count)
     } catch {

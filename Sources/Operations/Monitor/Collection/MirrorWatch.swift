@@ -24,6 +24,7 @@ enum MirrorWatch {
     let shares = responses.compactMapValues(\.shares)
     observation.shares = !asked.isEmpty && shares.count == asked.count ? shares : nil
     observation.loginTroubles = responses.compactMapValues(\.loginTrouble)
+    observation.storage = responses.compactMapValues(\.storage)
     return observation
   }
 

@@ -107,6 +107,8 @@ public struct ClusterHealth: Sendable {
     model.traffic.eventsOutPerSecond = groupProgress.consumedPerSecond
     model.brokers = brokerViews(observation)
     model.power = PowerView(observation, brokers: model.brokers.map(\.id))
+    let losses = DataLossView.all(in: observation.storage)
+    model.dataLoss = losses.isEmpty ? nil : losses
     fillBytes(&model)
     fillGrowth(&model, observation)
     model.tolerance =

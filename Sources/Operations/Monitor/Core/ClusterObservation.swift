@@ -164,6 +164,8 @@ public struct ClusterObservation: Sendable, Equatable {
   public var bucket: BucketView?
   /// By broker. Apache Kafka reports none.
   var power: [Int32: PowerReport] = [:]
+  /// By broker. For one that does not answer, the monitor keeps the last report.
+  var storage: [Int32: StorageReport] = [:]
   /// By broker. Nil unless all that answer have reported; Apache Kafka never does.
   var shares: [Int32: [ShareReport]]?
   /// Why brokers cannot log in to other nodes.

@@ -1,6 +1,10 @@
 /// The headline of the page: what happened, what it means for writes, and what the next failure would do.
 extension Judgement {
   static func headline(_ word: Verdict.Word, _ findings: [Finding], _ facts: Facts) -> String {
+    // A full disk explains everything else that is wrong.
+    if let full = findings.first(where: { $0.code == "disk-full" }) {
+      return [sentence(full.text), facts.platform.first?.headline].compactMap(\.self).joined(separator: " ")
+    }
     guard let worst = facts.platform.first else { return clusterHeadline(word, findings, facts) }
     // "Writes continue" would contradict a gateway that stores nothing.
     let cluster =
@@ -37,6 +41,8 @@ extension Judgement {
       let behind = facts.totals.underReplicated ?? 0
       return behind == 1 ? "1 partition lacks a replica." : "\(behind) partitions lack replicas."
     case "canary-failing"?: return failedTests(facts)
+    case "data-loss"?: return "Records are lost."
+    case "data-corrupt"?: return "Damaged records await repair."
     case "canary-slow"?: return "Writes are slow."
     default: return findings.first { $0.word != .healthy }.map { sentence($0.text) } ?? ""
     }

@@ -50,7 +50,7 @@ struct Judgement {
   }
 
   static func findings(_ facts: Facts) -> [Finding] {
-    var found: [Finding] = []
+    var found = storage(facts)
     found += reachability(facts)
     found += brokers(facts)
     for node in facts.controllers where node.isLive == false {
@@ -224,7 +224,7 @@ struct Judgement {
       let provesNothing = facts.observation.wasStarved || failing.contains(where: \.isForbidden)
       found.append(
         Finding(
-          code: "canary-failing", subject: "", severity: .critical, text: "test events fail (\(what))",
+          code: "canary-failing", subject: "", severity: .critical, text: "\(failingLanes(facts)) (\(what))",
           word: failing.count == known && !provesNothing ? .unavailable : .degraded))
     }
     if let slow = facts.canary.slowestMedian, slow > facts.limits.canaryMilliseconds {
@@ -255,12 +255,15 @@ struct Judgement {
       }
     }
     let alive = Set(facts.brokers.filter(\.isAlive).map(\.view.id))
-    for (broker, reason) in facts.observation.metricsFailures.sorted(by: { $0.key < $1.key })
-    where alive.contains(broker) {
+    let silent = facts.observation.metricsFailures.filter { alive.contains($0.key) }
+    for reason in Set(silent.values).sorted() {
+      let ids = silent.filter { $0.value == reason }.keys.sorted()
+      let pages =
+        ids.count == 1 ? "broker \(ids[0])'s metrics page does" : "the metrics pages of brokers \(Phrase.ids(ids)) do"
       found.append(
         Finding(
-          code: "stale-metrics", subject: "\(broker)", severity: .info,
-          text: "broker \(broker)'s metrics page does not answer (\(reason))", word: .healthy))
+          code: "stale-metrics", subject: "\(ids[0])", severity: .info,
+          text: "\(pages) not answer (\(reason))", word: .healthy))
     }
     return found
   }
@@ -284,7 +287,8 @@ struct Judgement {
     let lasted = facts.at > since ? " for \(duration(facts.at - since))" : ""
     // If the cluster is in trouble, too, leave room for the cause.
     let told = Self.word(findings) == .healthy ? 2 : 1
-    var parts = facts.platform.prefix(told).map(\.text)
+    var parts = findings.filter { storageCodes.contains($0.code) }.map(\.text)
+    parts += facts.platform.prefix(told).map(\.text)
     if facts.platform.count > told { parts.append(count(facts.platform.count - told, "more problem") + " for users") }
     // Brokers that never left only wait for the others.
     let waiting = facts.brokers.contains(where: \.isDead) ? facts.brokers.filter { $0.isAlive && !$0.isComingBack } : []
@@ -293,6 +297,7 @@ struct Judgement {
     let causes = findings.filter { !facts.isDown || $0.code == "unreachable" }
       .filter { $0.code.hasPrefix("broker-") || $0.word != .healthy && ($0.subject.isEmpty || withSubject.contains($0.code)) }
       .filter { !["offline-partitions", "under-min-isr", "under-replicated", "at-min-isr"].contains($0.code) }
+      .filter { !storageCodes.contains($0.code) }
       .filter { cause in cause.code != "broker-starting" || !waiting.contains { "\($0.view.id)" == cause.subject } }
     let lost = facts.isDown ? [] : lostRacks(facts)
     parts += lost.map { "rack \(Phrase.clean($0.name ?? "")) is down (brokers \(Phrase.ids($0.brokers)))" }
@@ -314,8 +319,12 @@ struct Judgement {
       }
     }
     if word != .unknown, let left = facts.moves?.left, left > 0 { parts.append("\(count(left, "move")) to go") }
-    if word != .unknown { parts.append(writes(facts)) }
+    let hasFullDisk = findings.contains { $0.code == "disk-full" }
+    // The finding about test events already says which writes fail.
+    let namesTests = others.prefix(3).contains { $0.code == "canary-failing" }
+    if word != .unknown { parts.append(writes(facts, onlyRefusals: namesTests || hasFullDisk)) }
     parts += findings.filter { ["replication-factor", "power-cut"].contains($0.code) }.map(\.text)
+    parts += findings.filter { $0.code == "disk-space" && !hasFullDisk }.prefix(1).map(\.text)
     parts += findings.filter { $0.code == "long-transaction" }.prefix(1).map(\.text)
     switch facts.tolerance.failures {
     case nil: break
@@ -341,14 +350,19 @@ struct Judgement {
     return lost.count < facts.racks.count ? lost : []
   }
 
-  private static func writes(_ facts: Facts) -> String {
+  private static func writes(_ facts: Facts, onlyRefusals: Bool) -> String {
     if facts.isDown { return "nothing can be written or read" }
     if facts.observation.metadata == nil { return "" }
     guard let refusing = facts.refusing else { return "" }
     if refusing > 0 { return "acks=all writes are refused for \(count(refusing, "partition"))" }
     if facts.awaitingLeader > 0 { return "writes to \(count(facts.awaitingLeader, "partition")) wait for a new leader" }
+    if onlyRefusals { return "" }
+    if lanes(facts).failing.isEmpty { return facts.platform.contains(where: \.stopsWrites) ? "" : "writes continue" }
+    return failingLanes(facts)
+  }
+
+  private static func failingLanes(_ facts: Facts) -> String {
     let (failing, known) = lanes(facts)
-    if failing.isEmpty { return facts.platform.contains(where: \.stopsWrites) ? "" : "writes continue" }
     return "test events fail through \(failing.count == known ? "every broker" : "\(failing.count) of \(count(known, "broker"))")"
   }
 

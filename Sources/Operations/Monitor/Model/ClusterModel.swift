@@ -40,6 +40,8 @@ public struct ClusterModel: Codable, Sendable, Equatable {
   public var bucket: BucketView?
   /// Absent until the cluster has been checked.
   public var power: PowerView?
+  /// Absent if no broker reports any.
+  public var dataLoss: [DataLossView]?
   /// By broker. Absent if no broker is known to use TLS.
   public var certificates: [CertificateView]?
   /// Absent if no gateway is watched.

@@ -119,6 +119,7 @@ extension StatusReport {
     }
     return [bucket].compactMap { $0 } + [
       ("mirrors", mirrors.json), ("lost_replicas", losses.json),
+      ("data_loss", .array((model.dataLoss ?? []).map(\.json))),
       ("topics_without_spare", (model.tolerance.topicsWithoutSpare ?? []).json),
       ("machine_failures_tolerated", model.tolerance.machines.json),
       ("one_machine", (model.power?.isOneMachine).json),

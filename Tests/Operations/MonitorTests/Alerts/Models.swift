@@ -241,6 +241,15 @@ enum Models {
     } unknown: {
       $0.brokers[2].diskFreeBytes = nil
     },
+    Trouble("DiskFull", says: "the disk is full on broker 2") {
+      $0.verdict.reasons = [reason("disk-full", "the disk is full on broker 2")]
+    },
+    Trouble("DataLoss", says: "offset 4 of posts-0") {
+      $0.verdict.reasons = [reason("data-loss", "offset 4 of posts-0")]
+    },
+    Trouble("DataCorrupt", says: "offset 4 of posts-0") {
+      $0.verdict.reasons = [reason("data-corrupt", "offset 4 of posts-0")]
+    },
     Trouble("LogDirectoryOffline", says: "broker 2 lost /data") {
       $0.verdict.reasons = [reason("log-directory-offline", "broker 2 lost /data")]
     } unknown: {

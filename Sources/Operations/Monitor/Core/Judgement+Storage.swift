@@ -1,0 +1,62 @@
+import Redundancy
+
+/// Findings about full disks and data loss. They lead the verdict, because most other findings follow from them.
+extension Judgement {
+  static let storageCodes = ["disk-full", "data-loss", "data-corrupt"]
+
+  static func storage(_ facts: Facts) -> [Finding] {
+    // Share groups have alerts of their own.
+    let losses = DataLossView.all(in: facts.observation.storage).filter { $0.group == nil }
+    let lost = places(losses.filter { !$0.isRepairing })
+    let corrupt = places(losses.filter(\.isRepairing))
+    let full = facts.brokers.map(\.view).filter { hasFullDisk($0, facts) }.map(\.id)
+    var found: [Finding] = []
+    func add(_ code: String, _ text: String) {
+      found.append(Finding(code: code, subject: "", severity: .critical, text: text, word: .degraded))
+    }
+    if !full.isEmpty { add("disk-full", "the disk is full on broker\(full.count == 1 ? "" : "s") \(Phrase.ids(full))") }
+    if !lost.isEmpty { add("data-loss", "records are lost (\(lost))") }
+    if !corrupt.isEmpty { add("data-corrupt", "damaged records await repair (\(corrupt))") }
+    return found
+  }
+
+  /// A broker notices a full disk only when a write fails, and Apache Kafka reports only its free space.
+  private static func hasFullDisk(_ broker: BrokerView, _ facts: Facts) -> Bool {
+    facts.observation.storage[broker.id]?.isDiskFull == true || broker.diskFreeBytes ?? .max < 1 << 20
+  }
+
+  private static func places(_ losses: [DataLossView]) -> String {
+    var seen: Set<String> = []
+    return Phrase.list(losses.map(\.place).filter { seen.insert($0).inserted }, most: 3)
+  }
+}
+
+extension AlertRule {
+  static func diskFull(_ context: Context) -> [Finding]? {
+    follow(
+      "disk-full", context,
+      action: "free some space or enlarge the disk (docs/guides/repair.md#a-full-disk); then check that writes resume: "
+        + context.command("status"))
+  }
+
+  static func dataLoss(_ context: Context) -> [Finding]? {
+    follow("data-loss", context, action: "review the lost ranges, then acknowledge them: " + context.command("losses"))
+  }
+
+  static func dataCorrupt(_ context: Context) -> [Finding]? {
+    follow(
+      "data-corrupt", context,
+      action: "start all replicas, and check that the bucket responds; to list the ranges: " + context.command("losses")
+    )
+  }
+
+  private static func follow(_ code: String, _ context: Context, action: String) -> [Finding]? {
+    if let reason = context.reason(code) { return [.bad(nil, reason.text, action)] }
+    return context.model.verdict.word == .unknown ? nil : []
+  }
+}
+
+extension AlertRule.Context {
+  /// The action of alerts that follow from a full disk. Nil if no disk is full.
+  var fullDiskAction: String? { reason("disk-full").map { _ in "free disk space first; see DiskFull" } }
+}

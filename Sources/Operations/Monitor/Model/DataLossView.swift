@@ -1,0 +1,53 @@
+import JSON
+import Primitives
+import Redundancy
+
+/// A range of offsets that a broker reports as lost or corrupt.
+public struct DataLossView: Codable, Sendable, Equatable {
+  public var broker: Int32
+  /// Empty if unknown.
+  public var topic: String
+  public var partition: Int32
+  /// Present if only this share group has lost the records.
+  public var group: String?
+  /// Both are absent if unknown.
+  public var firstOffset: Int64?
+  public var lastOffset: Int64?
+  /// How many offsets in that range are affected.
+  public var count: Int64
+  /// `corrupt`, `truncated`, `journal`, `dropped`, `expired` or `unknown`.
+  public var cause: String
+  /// Whether a replica or the backup may still supply the records.
+  public var isRepairing: Bool
+  /// Absent if unknown.
+  public var detectedAt: Int64?
+  /// "offsets 4 to 9 of posts-0".
+  public var place: String
+
+  package init(_ loss: DataLoss, broker: Int32) {
+    self.broker = broker
+    topic = Phrase.clean(loss.topic)
+    partition = loss.partition
+    group = loss.group.map(Phrase.clean)
+    firstOffset = loss.offsets.isEmpty ? nil : loss.offsets.lowerBound.rawValue
+    lastOffset = loss.offsets.isEmpty ? nil : (loss.offsets.upperBound - 1).rawValue
+    count = loss.count
+    cause = loss.cause.rawValue
+    isRepairing = loss.state == .repairing
+    detectedAt = loss.detectedAt > 0 ? loss.detectedAt : nil
+    place = Phrase.clean(loss.place)
+  }
+
+  /// In the order of the brokers' ids.
+  package static func all(in reports: [Int32: StorageReport]) -> [DataLossView] {
+    reports.sorted { $0.key < $1.key }.flatMap { broker, report in report.losses.map { Self($0, broker: broker) } }
+  }
+
+  package var json: JSON {
+    [
+      "broker": broker.json, "topic": topic.json, "partition": partition.json, "group": group.json,
+      "first_offset": firstOffset.json, "last_offset": lastOffset.json, "count": count.json, "cause": cause.json,
+      "repairing": isRepairing.json, "detected_at_ms": detectedAt.json,
+    ]
+  }
+}
