@@ -28,6 +28,7 @@ struct Simulate {
   static let regions = Option<Bool>.flag("regions", help: "Simulate two clusters, a mirror, and a link that fails")
   static let bucket = Option<Bool>.flag("bucket", help: "Simulate a bucket that fails, and a restore; with --regions, tiered mirrors")
   static let power = Option<Bool>.flag("power", help: "Simulate nodes that sync, and lose power together")
+  static let corruption = Option<Bool>.flag("corruption", help: "Simulate damage to all replicas, and its repair")
   static let flaw = Option<String>.text(
     "flaw", "NAME", help: "Break this rule on purpose, and stop when the simulation finds it")
   static let troubles = Option<String>.text(
@@ -49,7 +50,7 @@ struct Simulate {
     discussion: "Exit code 11: a promise was broken, or the simulation did not find a rule that was broken on purpose.",
     options: [
       seeds.spec, from.spec, seed.spec, trace.spec, complete.spec, world.spec, nodes.spec, quorum.spec, consumers.spec, database.spec, growth.spec, flaw.spec, flaws.spec, troubles.spec,
-      regions.spec, erasure.spec, bucket.spec, power.spec, renew.spec, seedFile.spec, jobs.spec, share.spec, shares.spec,
+      regions.spec, erasure.spec, bucket.spec, power.spec, corruption.spec, renew.spec, seedFile.spec, jobs.spec, share.spec, shares.spec,
     ],
     examples: [
       Example("simulate --seeds 1000", "a thousand histories"),
@@ -88,21 +89,21 @@ struct Simulate {
       (["--quorum"], RaftSimulation.self), (["--erasure"], ErasureSimulation.self),
       (["--consumers"], ConsumerSimulation.self), (["--postgres"], DatabaseSimulation.self),
       (["--nodes"], NodeSimulation.self), (["--growth"], GrowthSimulation.self), (["--bucket"], BucketSimulation.self),
-      (["--power"], PowerSimulation.self),
+      (["--power"], PowerSimulation.self), (["--corruption"], CorruptionSimulation.self),
       (["--regions"], RegionSimulation.self), (["--regions", "--bucket"], TieredRegionSimulation.self),
       (["--world"], WorldSimulation.self),
     ]
   }
 
   @Sendable private static func run(_ arguments: Arguments) async throws -> ExitCode {
-    let kinds = [world, nodes, quorum, consumers, database, erasure, growth, regions, bucket, power]
+    let kinds = [world, nodes, quorum, consumers, database, erasure, growth, regions, bucket, power, corruption]
     var flags = kinds.filter { arguments[$0] }.map { "--\($0.spec.name)" }
     // A flaw of three nodes needs no flag.
     let names = [flaw, troubles].filter { arguments.has($0) }.map { arguments[$0] }
     if flags.isEmpty, names.contains(where: NodeSimulation.flawNames.contains) { flags = ["--nodes"] }
     guard let chosen = simulations.first(where: { $0.flags == (flags.isEmpty ? ["--world"] : flags) }) else {
       throw UsageError(
-        "use only one of --world, --nodes, --quorum, --consumers, --postgres, --erasure, --growth, --power, --regions and --bucket")
+        "use only one of --world, --nodes, --quorum, --consumers, --postgres, --erasure, --growth, --power, --corruption, --regions and --bucket")
     }
     if arguments[renew], !arguments[flaws] { throw UsageError("--renew needs --flaws") }
     if arguments[flaws] || arguments.has(flaw), !Share.canPlant { throw Unbuilt() }
