@@ -36,7 +36,7 @@ import Testing
   }
 
   @Test func whatWasFinishedAfterTheMomentComesAgain() throws {
-    try store("mail", start: 1, [range(2..<3, .accepted)], isLate: false)
+    try store("mail", start: 1, [range(2..<3, .acknowledged)], isLate: false)
     try store("mail", start: 4, [range(5..<6, .archived)], isLate: true)
     try store("idle", start: 2, isLate: false)
     let findings = try old.restore()
@@ -44,16 +44,16 @@ import Testing
     #expect(findings.shareGroupsAhead == [])
     #expect(RestoreFindings(findings.json()).rewoundShareGroups == ["mail"])
     #expect(try restored("mail").start == Offset(1))
-    #expect(try restored("mail").ranges == [range(2..<3, .accepted)])
+    #expect(try restored("mail").ranges == [range(2..<3, .acknowledged)])
   }
 
   @Test func noNewRecordCountsAsFinishedAndNoOldLeaderFences() throws {
     try store("far", start: 9, isLate: false)
-    try store("near", start: 3, [range(4..<8, .accepted)], isLate: false)
+    try store("near", start: 3, [range(4..<8, .acknowledged)], isLate: false)
     try old.restore()
     #expect(try restored("far").start == Offset(6))
     let near = try restored("near")
-    #expect(near.ranges == [range(4..<6, .accepted)])
+    #expect(near.ranges == [range(4..<6, .acknowledged)])
     #expect(near.stateEpoch == 4 && near.leaderEpoch < .zero)
   }
 
@@ -78,7 +78,7 @@ import Testing
   }
 
   @Test func recordsThatHaveTakenLostOffsetsAfterTheMomentAreNotFinished() throws {
-    try store("mail", start: 1, [range(4..<6, .accepted)], isLate: false)
+    try store("mail", start: 1, [range(4..<6, .acknowledged)], isLate: false)
     try store("mail", start: 3, epoch: 4, isLate: true)
     try old.restore()
     #expect(try restored("mail").start == Offset(1))
@@ -86,7 +86,7 @@ import Testing
   }
 
   @Test func aGroupWithoutAStateBeforeTheMomentIsNamed() throws {
-    try store("pruned", start: 2, [range(3..<5, .accepted)], isLate: true)
+    try store("pruned", start: 2, [range(3..<5, .acknowledged)], isLate: true)
     #expect(try old.restore().shareGroupsAhead == ["pruned"])
     #expect(try restored("pruned").ranges == [])
   }
@@ -94,7 +94,7 @@ import Testing
   @Test func recordsWhoseDeadLettersAreLostComeAgain() throws {
     try old.addTopic("dlq.jobs")
     try old.configure(group: "mail", "errors.deadletterqueue.topic.name", "dlq.jobs")
-    let ranges = [range(2..<3, .archived), range(3..<4, .accepted)]
+    let ranges = [range(2..<3, .archived), range(3..<4, .acknowledged)]
     for group in ["mail", "other"] { try store(group, start: 1, ranges, isLate: false) }
     old.damage("dlq.jobs", at: 1)
     let findings = try old.restore { $0.allowsLoss = true }

@@ -33,7 +33,7 @@ import Testing
 
   @discardableResult
   private func write(start: Int64, leader: Int32 = 1) -> ErrorCode? {
-    let finished = StoredRange(offsets(start + 1..<start + 3), deliveries: 1, .accepted)
+    let finished = StoredRange(offsets(start + 1..<start + 3), deliveries: 1, .acknowledged)
     return ask(.write(stateEpoch: 0, LeaderEpoch(leader), start: Offset(start), [finished]))?.error
   }
 
@@ -159,7 +159,7 @@ import Testing
       let first = Int64.random(in: 0..<20, using: &random)
       return StoredRange(
         offsets(first..<first + .random(in: 1...8, using: &random)), deliveries: .random(in: 1...2, using: &random),
-        [.available, .accepted, .archived].randomElement(using: &random) ?? .available)
+        [.available, .acknowledged, .archived].randomElement(using: &random) ?? .available)
     }
     func rank(of offset: Int64, in ranges: [StoredRange]) -> Int? {
       ranges.filter { $0.offsets.contains(Offset(offset)) }.map { Int($0.deliveries) * 10 + Int($0.outcome.rawValue) }

@@ -36,7 +36,7 @@ package struct ShareRules: Sendable {
   ///
   /// One bad record may be what makes a member fail. So deliveries halve after half of the attempts, and the last
   /// attempt is for one record alone.
-  func portion(ofBatch length: Int64, after deliveries: Int16) -> Int64? {
+  func throttledCount(ofBatch length: Int64, after deliveries: Int16) -> Int64? {
     let threshold = max(2, (deliveryLimit + 1) / 2)
     guard deliveries >= threshold else { return nil }
     return deliveries + 1 >= deliveryLimit ? 1 : max(1, length >> (deliveries - threshold + 1))

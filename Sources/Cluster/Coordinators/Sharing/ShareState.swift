@@ -6,7 +6,7 @@ package struct StoredRange: Equatable, Sendable {
   /// Locks are not stored, so a locked record counts as available.
   package enum Outcome: Int8, Sendable {
     case available = 0
-    case accepted = 2
+    case acknowledged = 2
     case archived = 4
   }
 

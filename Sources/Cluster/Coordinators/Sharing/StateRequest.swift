@@ -52,7 +52,7 @@ package struct StateAnswer: Sendable {
   package var knownEpoch: LeaderEpoch { leaderEpoch < .none ? leaderEpoch.resetMark : leaderEpoch }
 
   /// Whether the same request may succeed later, perhaps at another broker.
-  package var isPassing: Bool {
+  package var isRetriable: Bool {
     switch error {
     case .notCoordinator, .coordinatorNotAvailable, .coordinatorLoadInProgress, .requestTimedOut: true
     default: false
@@ -96,7 +96,9 @@ extension StateRequest {
     _ stored: ShareState?, _ stateEpoch: Int32, _ start: Offset, in partition: PartitionFacts
   ) -> Decision {
     let epoch = stateEpoch < 0 ? (stored?.stateEpoch ?? -1).adding(clamping: 1) : stateEpoch
-    if let stored, epoch <= stored.stateEpoch, !flaw("a repeated initialization undoes progress") {
+    var fence = stored
+    if flaw("a repeated initialization undoes progress") { fence = nil }
+    if let stored = fence, epoch <= stored.stateEpoch {
       // A leader that goes back takes the next epoch, too.
       let isRepetition = epoch == stored.stateEpoch && stored.leaderEpoch < .zero
       return .answer(StateAnswer(isRepetition ? .none : .fencedStateEpoch))

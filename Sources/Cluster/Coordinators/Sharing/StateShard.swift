@@ -197,7 +197,8 @@ package struct StateShard: Sendable {
   /// Appends the next batch, unless one is under way.
   private mutating func continueRewrite(wallClockMs: Int64, into effects: inout [Effect]) {
     guard let owed = rewrite?.owed else { return }
-    guard !owed.isEmpty, !flaw("a rewrite ends before its snapshots") else { return endRewrite(.none, into: &effects) }
+    if flaw("a rewrite ends before its snapshots") { return endRewrite(.none, into: &effects) }
+    guard !owed.isEmpty else { return endRewrite(.none, into: &effects) }
     guard !appends.values.contains(where: { $0.request == nil }) else { return }
     var keys = Heap(owed.lazy.filter { [busy] in !busy.contains($0) })
     var changes: [(key: ShareKey, state: ShareState?)] = []

@@ -39,7 +39,7 @@ final class DeadLetters {
     self.isWanted = isWanted
   }
 
-  func write(_ abandoned: [Window.Abandoned], _ done: @escaping Done) {
+  func write(_ abandoned: [SharePartition.Abandoned], _ done: @escaping Done) {
     guard isWanted(), let first = abandoned.first, let last = abandoned.last else { return done([], 0) }
     let rules = group.rules
     guard let topic = rules.deadLetterTopic else { return done(abandoned.map(\.offsets), 0) }
@@ -72,12 +72,12 @@ final class DeadLetters {
     }
   }
 
-  private static func offsets(of abandoned: [Window.Abandoned], below end: Offset) -> [Range<Offset>] {
+  private static func offsets(of abandoned: [SharePartition.Abandoned], below end: Offset) -> [Range<Offset>] {
     abandoned.map { $0.offsets.clamped(to: .zero..<end) }.filter { !$0.isEmpty }
   }
 
   /// Without a reason, it only waits for the disk or the bucket.
-  private func retry(_ abandoned: [Window.Abandoned], _ reason: String?, _ done: @escaping Done) {
+  private func retry(_ abandoned: [SharePartition.Abandoned], _ reason: String?, _ done: @escaping Done) {
     failures += 1
     trouble = reason ?? trouble
     // The first failures are usually those of a topic that is being created, or of a new leader.
@@ -162,7 +162,7 @@ private struct LetterForm: Sendable {
   let timestamp: Int64
 
   /// - Parameter bytes: batches of the source.
-  func letters(for abandoned: [Window.Abandoned], in bytes: [UInt8]) -> Letters {
+  func letters(for abandoned: [SharePartition.Abandoned], in bytes: [UInt8]) -> Letters {
     var letters = Letters()
     var builder = RecordBatchBuilder()
     do {
@@ -178,7 +178,8 @@ private struct LetterForm: Sendable {
   }
 
   private func add(
-    _ abandoned: ArraySlice<Window.Abandoned>, in bytes: UnsafeRawBufferPointer, to builder: inout RecordBatchBuilder,
+    _ abandoned: ArraySlice<SharePartition.Abandoned>, in bytes: UnsafeRawBufferPointer,
+    to builder: inout RecordBatchBuilder,
     end: inout Offset
   ) throws {
     var rest = abandoned
@@ -197,7 +198,9 @@ private struct LetterForm: Sendable {
 
   /// Returns false if the batch is full. A record that does not fit even alone gets a letter without its content,
   /// and a header says so.
-  private func add(_ record: Record, _ abandoned: Window.Abandoned, to builder: inout RecordBatchBuilder) -> Bool {
+  private func add(_ record: Record, _ abandoned: SharePartition.Abandoned, to builder: inout RecordBatchBuilder)
+    -> Bool
+  {
     let message =
       switch abandoned.cause {
       case .rejected: "Offset rejected by client."

@@ -3,12 +3,12 @@ import Primitives
 import Settings
 import Sharing
 
-/// What this broker has of one share group as a leader of partitions: sessions, windows and counts.
+/// What this broker has of one share group as a leader of partitions: sessions, share-partitions and counts.
 final class HostedShareGroup {
   let id: String
   /// By member id.
   var sessions: [String: ShareSession] = [:]
-  private(set) var windows: [TopicIDPartition: HostedWindow] = [:]
+  private(set) var sharePartitions: [TopicIDPartition: HostedSharePartition] = [:]
   /// Since the broker's start.
   private(set) var counts = ShareCounts()
   private let parts: SharingParts
@@ -22,7 +22,7 @@ final class HostedShareGroup {
 
   /// Names the group in the broker's log.
   var label: String { "group=\(id.debugDescription)" }
-  var isIdle: Bool { sessions.isEmpty && windows.isEmpty }
+  var isIdle: Bool { sessions.isEmpty && sharePartitions.isEmpty }
 
   var rules: ShareRules {
     let cluster = parts.data.cluster
@@ -39,16 +39,16 @@ final class HostedShareGroup {
     return rules
   }
 
-  /// The window of a partition that this broker leads. It is made if there is none for this leader epoch.
-  func window(of partition: HostedPartition) -> HostedWindow {
-    if let known = windows[partition.id], known.isCurrent { return known }
-    let window = HostedWindow(partition, of: self, parts)
-    windows[partition.id] = window
-    return window
+  /// The share-partition of a partition that this broker leads. It is made if there is none for this leader epoch.
+  func sharePartition(of partition: HostedPartition) -> HostedSharePartition {
+    if let known = sharePartitions[partition.id], known.isCurrent { return known }
+    let hosted = HostedSharePartition(partition, of: self, parts)
+    sharePartitions[partition.id] = hosted
+    return hosted
   }
 
-  func remove(_ window: HostedWindow) {
-    if windows[window.key.partition] === window { windows[window.key.partition] = nil }
+  func remove(_ hosted: HostedSharePartition) {
+    if sharePartitions[hosted.key.partition] === hosted { sharePartitions[hosted.key.partition] = nil }
   }
 
   func count(_ more: ShareCounts, in partition: TopicPartition) {
@@ -68,13 +68,13 @@ final class HostedShareGroup {
   /// Breaks the reference cycles. Nothing may run on the loop any more.
   func release() {
     for session in sessions.values { session.release() }
-    for window in windows.values { window.release() }
+    for hosted in sharePartitions.values { hosted.release() }
     sessions = [:]
-    windows = [:]
+    sharePartitions = [:]
   }
 }
 
-/// What all windows of a broker use.
+/// What all share-partitions of a broker use.
 final class SharingParts {
   let data: DataLoop
   let partitions: HostedPartitions

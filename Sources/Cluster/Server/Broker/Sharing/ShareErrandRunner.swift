@@ -11,7 +11,7 @@ final class ShareErrandRunner {
   private let calls: StateCalls
   private let automaticTopics: AutomaticTopics
   /// An operator may be waiting for the errand.
-  private static let patience = TimeSpan.seconds(10)
+  private static let timeout = TimeSpan.seconds(10)
 
   init(_ data: DataLoop, _ groups: GroupHost, _ calls: StateCalls, _ automaticTopics: AutomaticTopics) {
     self.data = data
@@ -26,7 +26,7 @@ final class ShareErrandRunner {
 
   private func run(_ errand: ShareErrand, of shard: PartitionID) {
     let epoch = groups.coordinator.read(shard, \.servingEpoch) ?? nil
-    let deadline = data.now + Self.patience
+    let deadline = data.now + Self.timeout
     var failures = Set(errand.steps.keys)
     var waiting = errand.steps.count + 1
     func finish(_ count: Int) {

@@ -35,11 +35,11 @@ final class ShareFetchHandler {
       try check(request)
       let session = try self.session(request.groupId, request.memberId, epoch: request.shareSessionEpoch, context)
       let isClosing = request.shareSessionEpoch == Self.closingEpoch
-      let wish = ShareOperation.Wish(
+      let limits = ShareOperation.FetchLimits(
         records: Int64(request.maxRecords), isExact: request.shareAcquireMode == 1, minBytes: Int(request.minBytes),
         maxBytes: min(Int(request.maxBytes), mostBytes), deadline: data.turnBegan + wait)
-      let wantsRecords = !isClosing && wish.records > 0 && wish.maxBytes > 0
-      let operation = ShareOperation(context, session, parts.partitions, wish: wantsRecords ? wish : nil)
+      let wantsRecords = !isClosing && limits.records > 0 && limits.maxBytes > 0
+      let operation = ShareOperation(context, session, parts.partitions, limits: wantsRecords ? limits : nil)
       for topic in request.topics {
         for named in topic.partitions {
           let part = session.part(TopicIDPartition(topic.topicId, PartitionID(named.partitionIndex)))
@@ -67,7 +67,7 @@ final class ShareFetchHandler {
     do throws(Refusal) {
       guard request.shareSessionEpoch != Self.openingEpoch else { throw Refusal(.invalidShareSessionEpoch) }
       let session = try self.session(request.groupId, request.memberId, epoch: request.shareSessionEpoch, context)
-      let operation = ShareOperation(context, session, parts.partitions, wish: nil)
+      let operation = ShareOperation(context, session, parts.partitions, limits: nil)
       for topic in request.topics {
         for named in topic.partitions {
           let id = TopicIDPartition(topic.topicId, PartitionID(named.partitionIndex))

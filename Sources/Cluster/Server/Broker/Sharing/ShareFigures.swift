@@ -18,10 +18,10 @@ struct ShareFigures: Sendable {
   init(_ hosted: HostedShareGroup) {
     group = hosted.id
     counts = hosted.counts
-    for (_, one) in hosted.windows.sorted(by: { $0.key < $1.key }) {
-      guard let window = one.window else { continue }
-      if window.isFull { fullWindows.append((one.partition.name, one.sessionAtStart?.memberID)) }
-      waitingLetters += window.abandoned.reduce(0) { $0 + $1.offsets.length }
+    for (_, one) in hosted.sharePartitions.sorted(by: { $0.key < $1.key }) {
+      guard let core = one.core else { continue }
+      if core.isFull { fullWindows.append((one.partition.name, one.sessionAtStart?.memberID)) }
+      waitingLetters += core.abandoned.reduce(0) { $0 + $1.offsets.length }
       letterTrouble = letterTrouble ?? one.letters?.trouble
       if let next = one.wanted(1), one.partition.bucketWithholds(next.offsets.lowerBound) { waitsForBucket = true }
     }

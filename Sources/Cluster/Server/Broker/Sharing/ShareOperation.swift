@@ -12,7 +12,7 @@ final class ShareOperation {
   typealias Row = ShareFetchResponse.PartitionData
 
   /// What a ShareFetch asks for.
-  struct Wish {
+  struct FetchLimits {
     let records: Int64
     let isExact: Bool
     let minBytes: Int
@@ -25,7 +25,7 @@ final class ShareOperation {
   private let partitions: HostedPartitions
   private var data: DataLoop { partitions.data }
   /// Nil if it wants no records.
-  private var wish: Wish?
+  private var limits: FetchLimits?
   private var rows: [(id: TopicIDPartition, row: Row, payload: OutputBuffer?)] = []
   private var places: [TopicIDPartition: Int] = [:]
   private var unstored = 0
@@ -36,14 +36,14 @@ final class ShareOperation {
   private var isPausing = false
 
   /// How long it waits for the share coordinator and for dead letters.
-  private static let patience = TimeSpan.seconds(10)
+  private static let timeout = TimeSpan.seconds(10)
 
-  init(_ context: RequestContext, _ session: ShareSession, _ partitions: HostedPartitions, wish: Wish?) {
+  init(_ context: RequestContext, _ session: ShareSession, _ partitions: HostedPartitions, limits: FetchLimits?) {
     self.context = context
     self.session = session
     self.partitions = partitions
-    self.wish = wish
-    acknowledgementsEnd = partitions.data.turnBegan + Self.patience
+    self.limits = limits
+    acknowledgementsEnd = partitions.data.turnBegan + Self.timeout
   }
 
   /// The place of the partition's row in the response.
@@ -66,12 +66,12 @@ final class ShareOperation {
     guard !isRepeated, let all = Acknowledgement.all(in: batches, mayRenew: mayRenew) else {
       return answer(.invalidRequest)
     }
-    switch session.window(of: part, context.access) {
+    switch session.sharePartition(of: part, context.access) {
     case .failure(let code): answer(code)
-    case .success(let window):
+    case .success(let hosted):
       answer(.requestTimedOut)
       unstored += 1
-      window.acknowledge(all, by: session.holder) { [self] code in
+      hosted.acknowledge(all, by: session.holder) { [self] code in
         guard !isDone else { return }
         if rows[place].row.acknowledgeErrorCode == ErrorCode.requestTimedOut.rawValue { answer(code) }
         unstored -= 1
@@ -88,7 +88,7 @@ final class ShareOperation {
 
   /// Answers without records, because another request has taken its place.
   func abandon() {
-    wish = nil
+    limits = nil
     proceed(at: .distantFuture)
   }
 
@@ -101,11 +101,11 @@ final class ShareOperation {
       session.wake(at: acknowledgementsEnd)
       return false
     }
-    if let wish, unstored == 0, !context.session.isEnded {
-      let isDue = now >= wish.deadline
-      let hasNews = !isPausing && (isDue || hasEnough(wish)) && collect(wish)
+    if let limits, unstored == 0, !context.session.isEnded {
+      let isDue = now >= limits.deadline
+      let hasNews = !isPausing && (isDue || hasEnough(limits)) && collect(limits)
       guard hasNews || isDue else {
-        session.wake(at: wish.deadline)
+        session.wake(at: limits.deadline)
         return false
       }
     }
@@ -116,41 +116,41 @@ final class ShareOperation {
   // MARK: records
 
   /// Whether about as many bytes wait as the member wants at least.
-  private func hasEnough(_ wish: Wish) -> Bool {
-    guard wish.minBytes > 1 else { return true }
+  private func hasEnough(_ limits: FetchLimits) -> Bool {
+    guard limits.minBytes > 1 else { return true }
     var bytes = 0.0
     for part in session.parts where part.isFetched {
-      guard case .success(let window) = session.window(of: part, context.access) else { return true }
-      guard let first = window.wanted(1)?.offsets.lowerBound else { continue }
-      let log = window.partition.log
+      guard case .success(let hosted) = session.sharePartition(of: part, context.access) else { return true }
+      guard let first = hosted.wanted(1)?.offsets.lowerBound else { continue }
+      let log = hosted.partition.log
       bytes += first < log.activeSegmentOffset ? .infinity : log.estimatedBytes(from: first)
     }
-    return bytes >= Double(wish.minBytes)
+    return bytes >= Double(limits.minBytes)
   }
 
   /// Locks records, and notes errors. Returns whether the response must be sent now.
-  private func collect(_ wish: Wish) -> Bool {
-    let limit = min(wish.maxBytes, context.session.connections.roomForAnswer(isFollower: false))
+  private func collect(_ limits: FetchLimits) -> Bool {
+    let limit = min(limits.maxBytes, context.session.connections.roomForAnswer(isFollower: false))
     var room = ShareRead.Room(bytes: limit)
-    var wanted = wish.records
+    var wanted = limits.records
     var hasNewError = false
     var lastServed: Int?
     let began = data.turnBegan
     for (index, part) in session.parts.enumerated() where part.isFetched {
       var error = ErrorCode.none
-      switch session.window(of: part, context.access) {
+      switch session.sharePartition(of: part, context.access) {
       case .failure(let code): error = code
-      case .success(let window):
-        error = window.trouble ?? .none
-        guard wanted > 0, room.bytes > 0 || room.isEmpty, window.hasFinished(write: part.awaitedWrite) else { break }
-        var delivery = Delivery(to: session.holder, wanted: wanted, isExact: wish.isExact)
-        error = deliver(from: window, &delivery, &room) ?? error
+      case .success(let hosted):
+        error = hosted.loadError ?? .none
+        guard wanted > 0, room.bytes > 0 || room.isEmpty, hosted.hasFinished(write: part.awaitedWrite) else { break }
+        var delivery = Delivery(to: session.holder, wanted: wanted, isExact: limits.isExact)
+        error = deliver(from: hosted, &delivery, &room) ?? error
         if !delivery.ranges.isEmpty { lastServed = index }
         wanted = delivery.wanted
       }
       if error != .none || places[part.id] != nil { rows[place(of: part.id)].row.errorCode = error.rawValue }
-      if error != part.toldError, error != .none { hasNewError = true }
-      part.toldError = error
+      if error != part.reportedError, error != .none { hasNewError = true }
+      part.reportedError = error
     }
     if room.slow.hasOldRecords { data.sentOldRecords(limit - room.bytes, since: began) }
     if let lastServed { session.passTurn(after: lastServed) }
@@ -158,7 +158,7 @@ final class ShareOperation {
   }
 
   /// Reads once from a partition, and puts what the member gets of it into the response.
-  private func deliver(from hosted: HostedWindow, _ delivery: inout Delivery, _ room: inout ShareRead.Room)
+  private func deliver(from hosted: HostedSharePartition, _ delivery: inout Delivery, _ room: inout ShareRead.Room)
     -> ErrorCode?
   {
     hosted.prepare()
@@ -169,13 +169,13 @@ final class ShareOperation {
     switch ShareRead(offsets, below: end, of: partition, &room, wake: wake) {
     case .nothing, .later: return nil
     case .failure(let code): return code
-    case .gap(let end): hosted.window?.skip(offsets.lowerBound..<end)
+    case .gap(let end): hosted.core?.skip(offsets.lowerBound..<end)
     case .batches(let payload, let slice):
-      let isReadCommitted = hosted.window?.rules.isReadCommitted == true
+      let isReadCommitted = hosted.core?.rules.isReadCommitted == true
       guard let filter = BatchFilter(payload, slice, of: partition, isReadCommitted: isReadCommitted) else {
         return .kafkaStorageError
       }
-      hosted.window?.acquire(from: offsets.lowerBound, in: payload, filter, for: &delivery, at: data.turnBegan)
+      hosted.core?.acquire(from: offsets.lowerBound, in: payload, filter, for: &delivery, at: data.turnBegan)
       if !delivery.ranges.isEmpty { add(payload, delivery, of: partition.id, &room) }
     }
     hosted.schedule()
@@ -234,7 +234,7 @@ final class ShareOperation {
   private func extendLocks(to end: Instant) {
     let now = data.turnBegan
     guard end > now else { return }
-    for part in session.parts { part.window?.window?.extendLocks(of: session.holder, from: now, to: end) }
+    for part in session.parts { part.sharePartition?.core?.extendLocks(of: session.holder, from: now, to: end) }
   }
 
   /// KIP-951.
@@ -256,7 +256,7 @@ final class ShareOperation {
   }
 }
 
-extension Window {
+extension SharePartition {
   /// Locks records in batches that were read from `offset` on, and removes the batches of which the member gets none.
   fileprivate mutating func acquire(
     from offset: Offset, in payload: OutputBuffer, _ filter: BatchFilter, for delivery: inout Delivery, at now: Instant

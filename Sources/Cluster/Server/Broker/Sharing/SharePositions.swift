@@ -15,7 +15,7 @@ final class SharePositions {
   private let data: DataLoop
   private let calls: StateCalls
   /// How long it waits for a coordinator that is loading.
-  private static let patience = TimeSpan.seconds(3)
+  private static let timeout = TimeSpan.seconds(3)
 
   init(_ data: DataLoop, _ network: BrokerNetwork, _ calls: StateCalls) {
     self.data = data
@@ -52,7 +52,7 @@ final class SharePositions {
     }
   }
 
-  /// After an unclean election, new records have offsets that a state calls finished. Its `StateLoader` mends that only
+  /// After an unclean election, new records have offsets that a state calls finished. Its `StateLoader` corrects that only
   /// when a worker comes. Until then the lag, a mirror and the eraser must not pass over those records.
   private func withoutLostRecords(
     _ states: [TopicIDPartition: StateAnswer], of group: String,
@@ -124,7 +124,7 @@ final class SharePositions {
     let answers = OrderedAnswers<StateAnswer> { rows in
       done(rows.allSatisfy { $0.error == .none } ? Dictionary(uniqueKeysWithValues: zip(sorted, rows)) : nil)
     }
-    let deadline = data.now + Self.patience
+    let deadline = data.now + Self.timeout
     let isWanted = { [data] in data.now < deadline }
     for id in sorted {
       let place = answers.expect()

@@ -97,7 +97,8 @@ struct BatchFilter {
 
   /// Nil if the aborted transactions cannot be read.
   init?(_ payload: OutputBuffer, _ slice: LogSlice, of partition: HostedPartition, isReadCommitted: Bool) {
-    guard isReadCommitted, !flaw("share groups get aborted records") else { return }
+    if flaw("share groups get aborted records") { return }
+    guard isReadCommitted else { return }
     guard let aborted = partition.abortedTransactions(in: payload, of: slice, below: nil) else { return nil }
     coming = aborted.map { (Offset($0.firstOffset), ProducerID($0.producerId)) }.sorted { $0.first > $1.first }
   }

@@ -8,11 +8,11 @@ final class ShareSession {
     let id: TopicIDPartition
     /// False once the member has forgotten the partition. It may still acknowledge its records.
     fileprivate(set) var isFetched = false
-    fileprivate(set) var window: HostedWindow?
-    /// See `HostedWindow.requestWrite`.
+    fileprivate(set) var sharePartition: HostedSharePartition?
+    /// See `HostedSharePartition.requestWrite`.
     fileprivate(set) var awaitedWrite = 0
     /// The error in the last response. The same one does not end a long poll again.
-    var toldError = ErrorCode.none
+    var reportedError = ErrorCode.none
 
     fileprivate init(_ id: TopicIDPartition) { self.id = id }
   }
@@ -51,7 +51,7 @@ final class ShareSession {
   }
 
   func fetch(_ part: Part) {
-    if !part.isFetched, let window = part.window, window.isCurrent { part.awaitedWrite = window.requestWrite() }
+    if !part.isFetched, let hosted = part.sharePartition, hosted.isCurrent { part.awaitedWrite = hosted.requestWrite() }
     part.isFetched = true
   }
 
@@ -65,20 +65,20 @@ final class ShareSession {
   /// Removes the forgotten partitions in which it holds nothing.
   func tidy() {
     guard hasForgottenParts else { return }
-    for part in parts.withdraw(unless: { $0.isFetched || $0.window?.window?.hasLocks(of: holder) == true }) {
+    for part in parts.withdraw(unless: { $0.isFetched || $0.sharePartition?.core?.hasLocks(of: holder) == true }) {
       places[part.id] = nil
-      part.window?.detach(self)
+      part.sharePartition?.detach(self)
     }
     hasForgottenParts = parts.contains { !$0.isFetched }
   }
 
-  /// The partition's window, or why the member cannot use it here.
-  func window(of part: Part, _ access: Access?) -> Result<HostedWindow, ErrorCode> {
-    if let window = part.window, window.isCurrent {
-      let isAllowed = access?.allows(.read, topic: window.partition.name.topic) ?? true
-      return isAllowed ? .success(window) : .failure(.topicAuthorizationFailed)
+  /// The partition's share-partition, or why the member cannot use it here.
+  func sharePartition(of part: Part, _ access: Access?) -> Result<HostedSharePartition, ErrorCode> {
+    if let hosted = part.sharePartition, hosted.isCurrent {
+      let isAllowed = access?.allows(.read, topic: hosted.partition.name.topic) ?? true
+      return isAllowed ? .success(hosted) : .failure(.topicAuthorizationFailed)
     }
-    part.window = nil
+    part.sharePartition = nil
     let cluster = partitions.data.cluster
     guard let topic = cluster.topic(part.id.topic) else { return .failure(.unknownTopicId) }
     guard access?.allows(.read, topic: topic.name) ?? true else { return .failure(.topicAuthorizationFailed) }
@@ -86,11 +86,11 @@ final class ShareSession {
       return .failure(cluster.absence(of: part.id.partition.rawValue, in: topic))
     }
     guard partition.isLeader else { return .failure(.notLeaderOrFollower) }
-    let window = group.window(of: partition)
-    part.window = window
-    window.attach(self)
-    part.awaitedWrite = window.requestWrite()
-    return .success(window)
+    let hosted = group.sharePartition(of: partition)
+    part.sharePartition = hosted
+    hosted.attach(self)
+    part.awaitedWrite = hosted.requestWrite()
+    return .success(hosted)
   }
 
   /// The partitions up to this one go to the end of the line, so that each gets its turn.
@@ -112,15 +112,15 @@ final class ShareSession {
 
   /// Takes back what a quota on its last connection has added to its locks.
   func limitLocks() {
-    for hosted in parts.compactMap(\.window) {
-      hosted.window?.limitLocks(of: holder, at: partitions.data.turnBegan)
+    for hosted in parts.compactMap(\.sharePartition) {
+      hosted.core?.limitLocks(of: holder, at: partitions.data.turnBegan)
       hosted.schedule()
     }
   }
 
   /// Frees the records that it holds.
   func close() {
-    for part in parts { part.window?.detach(self) }
+    for part in parts { part.sharePartition?.detach(self) }
     parts = []
     places = [:]
   }

@@ -52,7 +52,7 @@ final class StateCalls {
     let take: (StateAnswer?) -> Void = { [self] found in
       let answer = found ?? StateAnswer(.coordinatorNotAvailable)
       // The coordinator may not have heard of a new partition yet.
-      guard answer.isPassing || answer.error == .unknownTopicOrPartition, isWanted() else { return done(answer) }
+      guard answer.isRetriable || answer.error == .unknownTopicOrPartition, isWanted() else { return done(answer) }
       data.retry(after: failures + 1) {
         guard isWanted() else { return done(answer) }
         self.attempt(request, in: nil, failures: failures + 1, while: isWanted, done)

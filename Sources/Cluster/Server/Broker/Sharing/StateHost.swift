@@ -21,7 +21,7 @@ final class StateHost {
   /// The rewrites whose earlier records are still needed by the backup, oldest first.
   private var rewrites: [TopicIDPartition: (epoch: LeaderEpoch, waiting: [Rewrite])] = [:]
   /// How long a response waits for replicas. The responses about other groups wait behind it.
-  private static let patience = TimeSpan.seconds(2)
+  private static let timeout = TimeSpan.seconds(2)
 
   init(_ partitions: HostedPartitions) {
     self.partitions = partitions
@@ -66,7 +66,7 @@ final class StateHost {
     }
     finish(1)
     guard waiting > 0 else { return }
-    data.deadlines.add(data.now + Self.patience, isWanted: { waiting > 0 }, { finish(waiting) })
+    data.deadlines.add(data.now + Self.timeout, isWanted: { waiting > 0 }, { finish(waiting) })
   }
 
   // MARK: pruning

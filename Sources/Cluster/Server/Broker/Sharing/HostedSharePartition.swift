@@ -2,12 +2,12 @@ import Partitions
 import Primitives
 import Sharing
 
-/// Runs the `Window` of one share group and one partition, for one leader epoch of this broker.
+/// Runs the `SharePartition` of one share group and one partition, for one leader epoch of this broker.
 ///
 /// It loads the stored state, and then has one write of changes under way at a time. It ends when another broker leads,
 /// or when no session needs it and all is written. Its work waits for the end of the loop's turn, so the
 /// acknowledgements of many requests go into one write.
-final class HostedWindow {
+final class HostedSharePartition {
   /// Acknowledgements that are applied, and whose sender waits until they are stored.
   private struct Waiter {
     /// Its rejected records. They are stored only after their dead letters.
@@ -19,9 +19,9 @@ final class HostedWindow {
   let partition: HostedPartition
   let group: HostedShareGroup
   /// Nil while it is loading.
-  var window: Window?
+  var core: SharePartition?
   /// Why it cannot load. Nil if nothing is known against it.
-  private(set) var trouble: ErrorCode?
+  private(set) var loadError: ErrorCode?
   private(set) var isEnded = false
   /// The sessions that fetch from it or hold its records. The first one is served next.
   private var sessions: [ShareSession] = []
@@ -65,7 +65,7 @@ final class HostedWindow {
   var isCurrent: Bool { !isEnded && partition.isHosted && partition.isLeader && partition.leaderEpoch == epoch }
 
   /// The session that holds the first unfinished record.
-  var sessionAtStart: ShareSession? { sessions.first { $0.holder == window?.holderOfStart } }
+  var sessionAtStart: ShareSession? { sessions.first { $0.holder == core?.holderOfStart } }
 
   // MARK: sessions
 
@@ -84,36 +84,35 @@ final class HostedWindow {
   /// Frees what the session holds.
   func detach(_ session: ShareSession) {
     sessions.removeAll { $0 === session }
-    window?.release(session.holder, at: data.turnBegan)
+    core?.release(session.holder, at: data.turnBegan)
     schedule()
   }
 
   /// `done` is called once, when the acknowledgements are stored or will not be.
   func acknowledge(_ all: [Acknowledgement], by holder: Holder, _ done: @escaping (ErrorCode) -> Void) {
     prepare()
-    let code = window?.acknowledge(all, by: holder, at: data.turnBegan) ?? .invalidRecordState
+    let code = core?.acknowledge(all, by: holder, at: data.turnBegan) ?? .invalidRecordState
     guard code == .none else { return done(code) }
     schedule()
-    guard all.contains(where: { $0.verdict != .renew }), !flaw("acknowledgements are answered before they are stored")
-    else {
-      return done(.none)
-    }
+    if flaw("acknowledgements are answered before they are stored") { return done(.none) }
+    guard all.contains(where: { $0.verdict != .renew }) else { return done(.none) }
     let first = all.first { $0.verdict == .reject }?.offsets
     let last = all.last { $0.verdict == .reject }?.offsets
     waiters.append(
       Waiter(rejected: first.flatMap { first in last.map { first.lowerBound..<$0.upperBound } }, done: done))
   }
 
-  /// Brings the window up to date with the group's settings and the log's start.
+  /// Brings the share-partition up to date with the group's settings and the log's start.
   func prepare() {
-    if let rules = group.rules(since: &rulesVersion) { window?.rules = rules }
-    if !flaw("a window ignores the log's start") { window?.follow(logStart: partition.logStartOffset) }
+    if let rules = group.rules(since: &rulesVersion) { core?.rules = rules }
+    if flaw("a window ignores the log's start") { return }
+    core?.follow(logStart: partition.logStartOffset)
   }
 
   /// The offsets to read for so many records, and the end of those that the group may get. Call `prepare` first.
   func wanted(_ count: Int64) -> (offsets: Range<Offset>, end: Offset)? {
-    guard let isReadCommitted = window?.rules.isReadCommitted,
-      let offsets = window?.wanted(count, below: partition.highWatermark)
+    guard let isReadCommitted = core?.rules.isReadCommitted,
+      let offsets = core?.wanted(count, below: partition.highWatermark)
     else { return nil }
     let end = partition.readableEnd(from: offsets.lowerBound, isReadCommitted: isReadCommitted)
     return offsets.lowerBound < end ? (offsets.clamped(to: offsets.lowerBound..<end), end) : nil
@@ -122,17 +121,17 @@ final class HostedWindow {
   // MARK: loading
 
   private func load() {
-    window = nil
+    core = nil
     StateLoader(key, partition, group, parts, while: { self.isCurrent }).load { [self] result in
       guard isCurrent else { return schedule() }
       switch result {
       case .success(let state):
-        trouble = nil
+        loadError = nil
         stateEpoch = state.stateEpoch
         shard = data.cluster.statePartition(of: key)
-        window = Window(start: state.start, state.ranges, rules: group.rules)
+        core = SharePartition(start: state.start, state.ranges, rules: group.rules)
       case .failure(let code):
-        trouble = code == StateAnswer.missing ? .unknownTopicOrPartition : .notLeaderOrFollower
+        loadError = code == StateAnswer.missing ? .unknownTopicOrPartition : .notLeaderOrFollower
         data.deadlines.add(data.now + Self.pause) { if self.isCurrent { self.load() } }
         for session in sessions { session.operation?.proceed() }
       }
@@ -144,7 +143,7 @@ final class HostedWindow {
   /// hear of that, the next leader would take them for other records, and deliver them again.
   private func storeMovedEpoch() {
     guard let own = partition.log.epochs.entries.last, own.epoch == epoch,
-      own.startOffset > max(epochStart, partition.logStartOffset), window != nil
+      own.startOffset > max(epochStart, partition.logStartOffset), core != nil
     else { return }
     epochStart = own.startOffset
     let request = StateRequest(key, .read(epoch, nil, KnownEpochs(of: partition)))
@@ -171,12 +170,12 @@ final class HostedWindow {
     }
     prepare()
     storeMovedEpoch()
-    window?.expire(at: data.turnBegan)
+    core?.expire(at: data.turnBegan)
     writeLetters()
     write()
     serveSessions()
     armTimer()
-    let isUnused = sessions.isEmpty && writing == nil && window?.isInUse != true && window?.hasChanges != true
+    let isUnused = sessions.isEmpty && writing == nil && core?.isInUse != true && core?.hasChanges != true
     if isUnused, waiters.isEmpty { end() }
   }
 
@@ -195,25 +194,25 @@ final class HostedWindow {
   }
 
   private func armTimer() {
-    guard let deadline = window?.nextDeadline, deadline < armedFor else { return }
+    guard let deadline = core?.nextDeadline, deadline < armedFor else { return }
     armedFor = deadline
     let isWanted = { self.armedFor == deadline && !self.isEnded }
     data.deadlines.add(deadline, isWanted: isWanted) {
       guard isWanted() else { return }
       self.armedFor = .distantFuture
-      self.window?.expire(at: self.data.now)
+      self.core?.expire(at: self.data.now)
       self.schedule()
     }
   }
 
   private func writeLetters() {
-    guard letters == nil, let abandoned = window?.abandoned, !abandoned.isEmpty else { return }
+    guard letters == nil, let abandoned = core?.abandoned, !abandoned.isEmpty else { return }
     let loadedIn = loads
     let writer = DeadLetters(key, partition, group, parts, while: { self.isCurrent && self.loads == loadedIn })
     letters = writer
     writer.write(abandoned) { [self] finished, written in
       letters = nil
-      if loads == loadedIn { window?.archive(finished, written: written) }
+      if loads == loadedIn { core?.archive(finished, written: written) }
       schedule()
     }
   }
@@ -221,9 +220,9 @@ final class HostedWindow {
   // MARK: writes
 
   private func write() {
-    guard writing == nil, window != nil else { return }
-    let ready = waiters.withdraw { $0.rejected.map { window?.awaitsLetters(in: $0) == true } ?? false }
-    guard isWriteWanted || !ready.isEmpty || window?.hasChanges == true, let changes = window?.takeChanges() else {
+    guard writing == nil, core != nil else { return }
+    let ready = waiters.withdraw { $0.rejected.map { core?.awaitsLetters(in: $0) == true } ?? false }
+    guard isWriteWanted || !ready.isEmpty || core?.hasChanges == true, let changes = core?.takeChanges() else {
       return
     }
     isWriteWanted = false
@@ -241,7 +240,7 @@ final class HostedWindow {
         return
       }
       finishedWrites = begunWrites
-      window?.stored(changes)
+      core?.stored(changes)
       group.count(changes.counts, in: partition.name)
       for waiter in writing.take() ?? [] { waiter.done(.none) }
     }
@@ -251,7 +250,7 @@ final class HostedWindow {
   private func failWaiters() {
     let all = (writing.take() ?? []) + waiters
     waiters = []
-    window = nil
+    core = nil
     for waiter in all { waiter.done(.notLeaderOrFollower) }
   }
 
@@ -278,7 +277,7 @@ final class HostedWindow {
   }
 }
 
-extension HostedWindow: PartitionWatcher {
+extension HostedSharePartition: PartitionWatcher {
   func staysForHighWatermark() -> Bool { false }
   func noteChange() { isWatching = false }
   func wakeFetch() { schedule() }

@@ -6,26 +6,26 @@ import Wire
 
 func offsets(_ range: Range<Int64>) -> Range<Offset> { Offset(range.lowerBound)..<Offset(range.upperBound) }
 
-@Suite final class WindowTests {
+@Suite final class SharePartitionTests {
   private let ann: Holder = 1
   private let bob: Holder = 2
   private var now = Instant.zero
-  private var window = Window(start: .zero, [], rules: ShareRules([:], GroupSettingLimits(SettingSources())))
+  private var partition = SharePartition(start: .zero, [], rules: ShareRules([:], GroupSettingLimits(SettingSources())))
   private var state = ShareState(stateEpoch: 0, start: .zero)
   private var counts = ShareCounts()
 
   init() { store() }
 
   private func store() {
-    let changes = window.takeChanges()
+    let changes = partition.takeChanges()
     state.merge(start: changes.start, changes.ranges)
     counts += changes.counts
-    window.stored(changes)
+    partition.stored(changes)
   }
 
   private func changeLeader() {
     store()
-    window = Window(start: state.start, state.ranges, rules: window.rules)
+    partition = SharePartition(start: state.start, state.ranges, rules: partition.rules)
     store()
   }
 
@@ -33,10 +33,10 @@ func offsets(_ range: Range<Int64>) -> Range<Offset> { Offset(range.lowerBound).
   @discardableResult
   private func fetch(_ holder: Holder, _ count: Int64 = 10, isExact: Bool = false) -> [String] {
     var delivery = Delivery(to: holder, wanted: count, isExact: isExact)
-    guard let wanted = window.wanted(count, below: Offset(1000)) else { return [] }
+    guard let wanted = partition.wanted(count, below: Offset(1000)) else { return [] }
     for base in stride(from: wanted.lowerBound.rawValue / 10 * 10, to: wanted.upperBound.rawValue, by: 10)
     where !delivery.isFull {
-      _ = window.acquire(offsets(base..<base + 10), for: &delivery, at: now)
+      _ = partition.acquire(offsets(base..<base + 10), for: &delivery, at: now)
     }
     return delivery.ranges.map { "\($0.firstOffset)-\($0.lastOffset) x\($0.deliveryCount)" }
   }
@@ -44,17 +44,17 @@ func offsets(_ range: Range<Int64>) -> Range<Offset> { Offset(range.lowerBound).
   @discardableResult
   private func say(_ verdict: Acknowledgement.Verdict, _ range: Range<Int64>, by holder: Holder) -> ErrorCode {
     defer { store() }
-    return window.acknowledge([Acknowledgement(offsets(range), verdict)], by: holder, at: now)
+    return partition.acknowledge([Acknowledgement(offsets(range), verdict)], by: holder, at: now)
   }
 
   private func wait(_ seconds: Int64) {
     now = now + .seconds(seconds)
-    window.expire(at: now)
+    partition.expire(at: now)
     store()
   }
 
   @Test func nothingIsDeliveredBeforeTheStartIsStored() {
-    window = Window(start: Offset(20), [], rules: window.rules)
+    partition = SharePartition(start: Offset(20), [], rules: partition.rules)
     #expect(fetch(ann).isEmpty)
     store()
     #expect(fetch(ann) == ["20-29 x1"])
@@ -98,15 +98,15 @@ func offsets(_ range: Range<Int64>) -> Range<Offset> { Offset(range.lowerBound).
 
   @Test func aQuotaDoesNotUseUpANewLock() {
     fetch(ann)
-    window.extendLocks(of: ann, from: now, to: now + .seconds(100))
+    partition.extendLocks(of: ann, from: now, to: now + .seconds(100))
     wait(129)
     #expect(say(.accept, 0..<10, by: ann) == .none)
   }
 
   @Test func aNewConnectionEndsWhatAQuotaHasAddedToALock() {
     fetch(ann)
-    window.extendLocks(of: ann, from: now, to: now + .seconds(100))
-    window.limitLocks(of: ann, at: now)
+    partition.extendLocks(of: ann, from: now, to: now + .seconds(100))
+    partition.limitLocks(of: ann, at: now)
     wait(30)
     #expect(fetch(bob) == ["0-9 x2"])
   }
@@ -115,7 +115,7 @@ func offsets(_ range: Range<Int64>) -> Range<Offset> { Offset(range.lowerBound).
     fetch(ann)
     for _ in 0..<40 {
       wait(1)
-      window.extendLocks(of: ann, from: now, to: now + .seconds(1))
+      partition.extendLocks(of: ann, from: now, to: now + .seconds(1))
     }
     #expect(fetch(bob) == ["0-9 x2"])
   }
@@ -124,7 +124,7 @@ func offsets(_ range: Range<Int64>) -> Range<Offset> { Offset(range.lowerBound).
     var seen: [String] = []
     for _ in 0..<5 {
       seen += fetch(ann, 1)
-      window.release(ann, at: now)
+      partition.release(ann, at: now)
     }
     store()
     #expect(seen == ["0-9 x1", "0-9 x2", "0-9 x3", "0-4 x4", "0-0 x5"])
@@ -133,7 +133,7 @@ func offsets(_ range: Range<Int64>) -> Range<Offset> { Offset(range.lowerBound).
   }
 
   @Test func aReleasedRecordRestsForTheBackoff() {
-    window.rules.backoff = .seconds(5)
+    partition.rules.backoff = .seconds(5)
     fetch(ann)
     say(.release, 0..<10, by: ann)
     #expect(fetch(bob) == ["10-19 x1"])
@@ -142,19 +142,19 @@ func offsets(_ range: Range<Int64>) -> Range<Offset> { Offset(range.lowerBound).
   }
 
   @Test func oneSlowRecordHoldsTheWindow() {
-    window.rules.windowLength = 100
+    partition.rules.windowLength = 100
     #expect(fetch(ann, 500) == ["0-99 x1"])
     say(.accept, 1..<100, by: ann)
     #expect(fetch(bob).isEmpty)
-    #expect(window.isFull)
-    #expect(window.holderOfStart == ann)
+    #expect(partition.isFull)
+    #expect(partition.holderOfStart == ann)
     say(.accept, 0..<1, by: ann)
     #expect(fetch(bob) == ["100-109 x1"])
   }
 
   @Test func recordsThatRetentionTakesFirstAreCountedAndNotDelivered() {
     fetch(ann)
-    window.follow(logStart: Offset(25))
+    partition.follow(logStart: Offset(25))
     #expect(fetch(bob, 1) == ["25-29 x1"])
     say(.accept, 0..<10, by: ann)
     #expect(counts.lost == 15)
@@ -163,27 +163,27 @@ func offsets(_ range: Range<Int64>) -> Range<Offset> { Offset(range.lowerBound).
   }
 
   @Test func aRecordIsArchivedOnlyAfterItsLetter() {
-    window.rules.deadLetterTopic = "dlq.jobs"
+    partition.rules.deadLetterTopic = "dlq.jobs"
     fetch(ann)
     say(.reject, 0..<2, by: ann)
-    #expect(window.abandoned.map(\.offsets) == [offsets(0..<2)])
+    #expect(partition.abandoned.map(\.offsets) == [offsets(0..<2)])
     #expect(state.start == .zero)
-    window.archive([offsets(0..<2)], written: 2)
+    partition.archive([offsets(0..<2)], written: 2)
     store()
     #expect(state.start == Offset(2))
     #expect([counts.rejected, counts.deadLetters] == [2, 2])
   }
 
   @Test func aNewLeaderWritesTheLetterThatTheLastOneOwed() {
-    window.rules.deadLetterTopic = "dlq.jobs"
-    window.rules.deliveryLimit = 2
+    partition.rules.deadLetterTopic = "dlq.jobs"
+    partition.rules.deliveryLimit = 2
     for _ in 0..<2 {
       fetch(ann)
       say(.release, 0..<10, by: ann)
     }
     changeLeader()
     #expect(fetch(bob).isEmpty)
-    #expect(window.abandoned.map(\.offsets) == [offsets(0..<10)])
+    #expect(partition.abandoned.map(\.offsets) == [offsets(0..<10)])
   }
 
   @Test func malformedAcknowledgementsAreRefused() {

@@ -9,15 +9,16 @@ package enum Abandonment: Sendable {
   case exhausted
 }
 
-/// Neighbouring offsets of a window in the same state. Spans know nothing of the log's batches.
-struct Span: Sendable {
+/// Consecutive in-flight records with the same state and delivery count, independent of batch boundaries.
+struct InFlightRange: Sendable {
   enum State: Equatable, Sendable {
     case available
     /// It was released, and waits for the end of its backoff.
-    case resting(until: Instant)
-    case locked(by: Holder, until: Instant)
-    case awaitingLetter(Abandonment)
-    case accepted
+    case backingOff(until: Instant)
+    case acquired(by: Holder, until: Instant)
+    /// It waits until its dead-letter record is replicated (KIP-1191).
+    case archiving(Abandonment)
+    case acknowledged
     case archived
   }
 
@@ -27,35 +28,35 @@ struct Span: Sendable {
   /// False if it has changed in a way that the next write must tell.
   var isWritten = true
 
-  var isFinished: Bool { state == .accepted || state == .archived }
-  var holder: Holder? { if case .locked(let holder, _) = state { holder } else { nil } }
-  var abandonment: Abandonment? { if case .awaitingLetter(let cause) = state { cause } else { nil } }
+  var isFinished: Bool { state == .acknowledged || state == .archived }
+  var holder: Holder? { if case .acquired(let holder, _) = state { holder } else { nil } }
+  var abandonment: Abandonment? { if case .archiving(let cause) = state { cause } else { nil } }
 
   var deadline: Instant {
     switch state {
-    case .resting(let until), .locked(_, let until): until
+    case .backingOff(let until), .acquired(_, let until): until
     default: .distantFuture
     }
   }
 
   var stored: StoredRange {
     switch state {
-    case .accepted: StoredRange(offsets, deliveries: deliveries, .accepted)
+    case .acknowledged: StoredRange(offsets, deliveries: deliveries, .acknowledged)
     case .archived: StoredRange(offsets, deliveries: deliveries, .archived)
     // The present attempt has no outcome yet.
-    case .locked: StoredRange(offsets, deliveries: deliveries - 1, .available)
+    case .acquired: StoredRange(offsets, deliveries: deliveries - 1, .available)
     default: StoredRange(offsets, deliveries: deliveries, .available)
     }
   }
 
-  fileprivate func isLike(_ other: Span) -> Bool {
+  fileprivate func isLike(_ other: InFlightRange) -> Bool {
     state == other.state && deliveries == other.deliveries && isWritten == other.isWritten
   }
 }
 
-/// The spans from a window's first unfinished offset on, without gaps.
-struct Spans: Sendable {
-  private(set) var all: [Span] = []
+/// The ranges from the share-partition start offset (SPSO) to its end offset (SPEO), without gaps.
+struct InFlightRanges: Sendable {
+  private(set) var all: [InFlightRange] = []
   private(set) var start: Offset
 
   init(start: Offset) { self.start = start }
@@ -63,25 +64,25 @@ struct Spans: Sendable {
   /// The first offset that was never looked at.
   var end: Offset { all.last?.offsets.upperBound ?? start }
 
-  /// The spans that have offsets of the range. The first and the last may have others, too.
-  func touching(_ range: Range<Offset>) -> ArraySlice<Span> {
-    let first = all.binarySearch { $0.offsets.upperBound > range.lowerBound }
-    return all[first..<max(first, all.binarySearch { $0.offsets.lowerBound >= range.upperBound })]
+  /// The ranges that overlap `offsets`. The first and the last may extend beyond them.
+  func touching(_ offsets: Range<Offset>) -> ArraySlice<InFlightRange> {
+    let first = all.binarySearch { $0.offsets.upperBound > offsets.lowerBound }
+    return all[first..<max(first, all.binarySearch { $0.offsets.lowerBound >= offsets.upperBound })]
   }
 
   /// Adds the offsets up to `newEnd`. They are available, and were never delivered.
   mutating func extend(to newEnd: Offset) {
     guard newEnd > end else { return }
-    all.append(Span(offsets: end..<newEnd, state: .available))
+    all.append(InFlightRange(offsets: end..<newEnd, state: .available))
     join(max(0, all.count - 2)..<all.count)
   }
 
-  /// Changes the part of each span that lies in the range. Then the start passes what is finished.
-  mutating func change(_ range: Range<Offset>, _ body: (inout Span) -> Void) {
-    let range = range.clamped(to: start..<end)
-    guard !range.isEmpty else { return }
-    let first = split(at: range.lowerBound)
-    let last = split(at: range.upperBound)
+  /// Changes the part of each range that overlaps `offsets`. Then the start offset advances past finished records.
+  mutating func change(_ offsets: Range<Offset>, _ body: (inout InFlightRange) -> Void) {
+    let offsets = offsets.clamped(to: start..<end)
+    guard !offsets.isEmpty else { return }
+    let first = split(at: offsets.lowerBound)
+    let last = split(at: offsets.upperBound)
     for index in first..<last { body(&all[index]) }
     join(max(0, first - 1)..<min(all.count, last + 1))
     let finished = all.firstIndex { !$0.isFinished } ?? all.count
@@ -90,9 +91,9 @@ struct Spans: Sendable {
     all.removeFirst(finished)
   }
 
-  mutating func changeAll(_ body: (inout Span) -> Void) { change(start..<end, body) }
+  mutating func changeAll(_ body: (inout InFlightRange) -> Void) { change(start..<end, body) }
 
-  /// Returns the place of the span that then begins at `offset`.
+  /// Returns the place of the range that then begins at `offset`.
   private mutating func split(at offset: Offset) -> Int {
     let index = all.binarySearch { $0.offsets.upperBound > offset }
     guard index < all.count, all[index].offsets.lowerBound < offset else { return index }
@@ -103,10 +104,11 @@ struct Spans: Sendable {
     return index + 1
   }
 
-  /// Makes one span of equal neighbours.
+  /// Makes one range of equal neighbours.
   private mutating func join(_ places: Range<Int>) {
     var last = places.lowerBound
     for index in places.dropFirst() {
+      invariant(all[last].offsets.upperBound == all[index].offsets.lowerBound, "in-flight ranges have a gap: \(all)")
       if all[index].isLike(all[last]) {
         all[last].offsets = all[last].offsets.lowerBound..<all[index].offsets.upperBound
       } else {
