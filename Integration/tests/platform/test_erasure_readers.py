@@ -52,7 +52,13 @@ def test_groups_without_offsets_keep_their_records_and_dead_letters_get_no_copie
     configure(cluster, "workers", {copies: "false", "errors.deadletterqueue.topic.name": "failed.other"})
     said = refusal(machine, "--ignore-group", "workers")
     assert "failed.actions has dead letters with copies of records of user-actions" in said
+    cluster.create_topic("failed.twice", 1, 1, [("errors.deadletterqueue.group.enable", "true")])
+    configure(cluster, "retriers", {copies: "true", "errors.deadletterqueue.topic.name": "failed.twice"})
+    machine.ok("consume", "failed.actions", "--share-group", "retriers", *rejecting[2:], "-b", machine.brokers)
     machine.ok("topics", "delete", "failed.actions", "-b", machine.brokers)
+    said = refusal(machine, "--ignore-group", "workers")
+    assert "failed.twice has dead letters with copies of records of user-actions" in said
+    machine.ok("topics", "delete", "failed.twice", "-b", machine.brokers)
     for partition in range(3):
         set_start(cluster, "workers", "user-actions", 1000, partition)
     machine.ok("erase", "--now", "--timeout", 120, "-b", machine.brokers)

@@ -1,6 +1,7 @@
 """Share groups, with librdkafka's workers, Apache Kafka's tool, and Apache Kafka's broker on our directories."""
 
 import pathlib
+import random
 from collections.abc import Callable, Iterator
 
 import confluent_kafka
@@ -18,6 +19,7 @@ from support.workers import Worker, accept, configure_group
 pytestmark = pytest.mark.embedded_only
 
 ACCEPT, RELEASE, REJECT = AcknowledgeType.ACCEPT, AcknowledgeType.RELEASE, AcknowledgeType.REJECT
+COPIES = "errors.deadletterqueue.copy.record.enable"
 STATES = "__share_group_state"
 # The topic of share states follows it, so one broker stores all states.
 PROPERTIES = ["offsets.topic.num.partitions=1"]
@@ -79,22 +81,30 @@ def test_rejected_and_exhausted_records_become_dead_letters(cluster: Cluster) ->
             letter(1, 1, "Offset rejected by client."), letter(2, 3, "Offset delivery count exceeded the threshold.")]
 
 
-def test_a_letter_has_its_records_headers_or_says_that_the_record_was_too_large(cluster: Cluster) -> None:
-    create_queue(cluster, "films", {"errors.deadletterqueue.copy.record.enable": "true"})
+@pytest.mark.parametrize("limit", [1_048_588, 10_000])
+def test_a_dead_letter_is_complete_unless_its_topic_has_a_lower_limit(cluster: Cluster, limit: int) -> None:
+    name = f"films-{limit}"
+    cluster.create_topic(name, 1)
+    settings = [("errors.deadletterqueue.group.enable", "true"), ("max.message.bytes", str(limit))]
+    cluster.create_topic(f"dlq.{name}", 1, configs=settings)
+    configure_group(cluster, name, {"errors.deadletterqueue.topic.name": f"dlq.{name}", COPIES: "true"})
+    # The last one leaves no room for more headers.
+    values = [b"small", b"x" * 3_000_000, random.Random(1).randbytes(1_048_490)]
     producer = confluent_kafka.Producer(
-        {"bootstrap.servers": cluster.bootstrap, "compression.type": "zstd", "message.max.bytes": 5_000_000,
-         "enable.idempotence": True})
-    for size in (10, 2_000_000):
-        producer.produce("films", b"x" * size, headers={"trace": b"7"})
-    assert producer.flush(60) == 0
-    with Worker(cluster.bootstrap, "films", "films") as worker:
-        worker.work(2, lambda _: REJECT)
-    until(lambda: position(cluster, "films") == (2, 0), 60, "both records are finished")
+        {"bootstrap.servers": cluster.bootstrap, "compression.type": "gzip", "message.max.bytes": 5_000_000})
+    plain = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "message.max.bytes": 5_000_000})
+    for value, writer in zip(values, [plain, producer, plain], strict=True):
+        writer.produce(name, value, b"key", headers={"trace": b"7"})
+        assert writer.flush(60) == 0
+    with Worker(cluster.bootstrap, name, name) as worker:
+        worker.work(3, lambda _: REJECT)
 
-    words = ["consume", "dlq.films", "--from-beginning", "-n", 2, "-f", "%v %h{%k=%v,}\\n", "-b", cluster.bootstrap]
-    small, large = cluster.command(*words).stdout.splitlines()
-    assert small.startswith("xxxxxxxxxx trace=7,__dlq.errors.topic=films,")
-    assert "xxx" not in large and "__dlq.errors.omitted=The record is larger" in large
+    words = ["consume", f"dlq.{name}", "--from-beginning", "-n", 3, "-f", "%k %V %h{%k=%v,}\n", "-b", cluster.bootstrap]
+    letters = cluster.command(*words).stdout.splitlines()
+    if limit == 10_000:
+        assert letters[2].startswith("key ") and "__dlq.errors.omitted=The record is larger" in letters.pop()
+    for letter, value in zip(letters, values, strict=False):
+        assert letter.startswith(f"key {len(value)} trace=7,__dlq.errors.topic={name},")
 
 
 @pytest.mark.parametrize("role", ["leader", "coordinator"])

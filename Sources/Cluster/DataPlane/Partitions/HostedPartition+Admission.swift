@@ -70,6 +70,14 @@ extension HostedPartition {
     case answer(AppendOutcome)
   }
 
+  /// The topic's rules without its size limits, which the broker that writes dead-letter records applies itself.
+  package var rulesForDeadLetters: RecordBatchRules {
+    var relaxed = rules.all
+    relaxed.maxMessageBytes = RecordBatch.maxUnfoldedBytes
+    relaxed.maxDecompressedBytes = RecordBatch.maxUnfoldedBytes
+    return relaxed
+  }
+
   func admit(_ batch: UnsafeMutableRawBufferPointer, from origin: AppendOrigin, acks: Int16) -> Admission {
     let rules = rules
     if rules.isInternal, origin.isClient {

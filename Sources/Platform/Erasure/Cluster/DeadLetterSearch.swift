@@ -22,9 +22,12 @@ struct DeadLetterSearch {
   /// The topics that may have letters about the platform's records. Throws while a group copies records into one.
   private func letterTopics(_ access: ClusterAccess, ignored: [String]) throws -> [String] {
     var named: Set<String> = []
+    var others: [(group: String, topics: Set<String>)] = []
     for group in try access.coordinators.shareGroups() where group.offsets != nil || !ignored.contains(group.id) {
       _ = try group.requireOffsets()
-      guard let read = try access.coordinators.topics(ofShareGroup: group).intersection(topics.names).min() else {
+      let subscribed = try access.coordinators.topics(ofShareGroup: group)
+      guard let read = subscribed.intersection(topics.names).min() else {
+        others.append((group.id, subscribed))
         continue
       }
       let settings = try access.catalog.settings(of: .group(group.id))
@@ -37,6 +40,11 @@ struct DeadLetterSearch {
         description: "the share group \(group.id.debugDescription) copies records of \(read) to \(target), where "
           + "erased words would stay. Set \(copies.name)=false with `streamsocial groups config`. Then delete "
           + "\(target), create it anew, and erase again")
+    }
+    // A group that reads a dead-letter topic may have one of its own.
+    while let next = others.firstIndex(where: { !$0.topics.isDisjoint(with: named) }) {
+      let settings = try access.catalog.settings(of: .group(others.remove(at: next).group))
+      named.insert(settings[GroupSettings.deadLetterTopic.name] ?? "")
     }
     // A group may have been deleted, or may have got another topic. The brokers may ask for any prefix, or for none.
     let all = access.metadata.topics.keys.sorted()
@@ -68,11 +76,12 @@ struct DeadLetterSearch {
     for batch in batches where !batch.header.isControl {
       var records = try RecordIterator(batch: batch.bytes)
       while let record = try records.next() {
-        guard record.offset >= Offset(start), record.key != nil || record.value != nil,
-          let header = try record.headers().last(where: { $0.key.elementsEqual("__dlq.errors.topic".utf8) })?.value
-        else { continue }
-        let source = String(decoding: header, as: UTF8.self)
-        if topics.names.contains(source) { return source }
+        guard record.offset >= Offset(start), record.key != nil || record.value != nil else { continue }
+        // Each hop through a dead-letter topic adds such a header.
+        for header in try record.headers() where header.key.elementsEqual("__dlq.errors.topic".utf8) {
+          guard let source = header.value.map({ String(decoding: $0, as: UTF8.self) }) else { continue }
+          if topics.names.contains(source) { return source }
+        }
       }
     }
     return nil

@@ -28,6 +28,9 @@ final class ProduceHandler {
       operation.failAll(.invalidRequiredAcks)
       return operation.finish()
     }
+    if ShareExtension.oversizedDeadLetters.isSet(in: request.unknownTags) {
+      operation.hasOversizedDeadLetters = context.access?.allowsOnCluster(.clusterAction) ?? true
+    }
     guard let id = request.transactionalId else { return append(frame, request, operation) }
     guard context.access?.allows(.write, transactionalID: id) != false else {
       operation.failAll(.transactionalIdAuthorizationFailed)
@@ -202,7 +205,11 @@ final class ProduceHandler {
     if checked == nil { partition.topicMetrics.counters.produceRequests += 1 }
     let replicated = acks == -1 ? awaitReplication(of: partition, operation, place) : nil
     let origin = AppendOrigin.client(checked: checked, isTransactional: operation.unverified != nil)
-    switch partition.append(batch, from: origin, deadline: deadline, replicated: replicated) {
+    let outcome: AppendOutcome =
+      operation.hasOversizedDeadLetters && checked == nil
+      ? .needsCheck(partition.rulesForDeadLetters)
+      : partition.append(batch, from: origin, deadline: deadline, replicated: replicated)
+    switch outcome {
     case .appended(let base, _, let appendTime):
       operation.succeed(place, base: base, appendTime: appendTime, logStart: partition.logStartOffset)
       // Records that are committed are synced, too.

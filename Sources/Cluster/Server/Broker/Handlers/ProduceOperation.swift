@@ -12,6 +12,8 @@ final class ProduceOperation {
   private let began: Instant
   /// For a request with a transactional id: the partitions that its coordinator has not confirmed. Nil for others.
   @exclusivity(unchecked) var unverified: [TopicPartition: ErrorCode]?
+  /// See `ShareExtension.oversizedDeadLetters`.
+  @exclusivity(unchecked) var hasOversizedDeadLetters = false
   // Accesses never overlap, so they need no exclusivity checks.
   @exclusivity(unchecked) private var response = ProduceResponse()
   private var waiting = 1
