@@ -240,6 +240,25 @@ import Wire
     }
   }
 
+  /// The stored epochs are those of a log that was replaced, and the reset's own epoch never gets a record.
+  @Test func aFailoverDoesNotUndoAReset() throws {
+    try fetchThreeRecordsOfWhichAReplicaLacksTwo()
+    try electUncleanly(2)
+    #expect(fetch() == [0])
+    try electUncleanly(1)
+    try reset(to: 3)
+
+    let epoch = try #require(nodes.partitions(cluster).first).leaderEpoch
+    try electUncleanly(1)
+    try nodes.untilDone(cluster, "elect it again") {
+      nodes.partitions(cluster).first?.leaderEpoch ?? 0 > epoch && nodes.leader(cluster) == 1
+    }
+    try write(1)
+    try nodes.untilDone(cluster, "report the lag") { try position()?.lag ?? -1 >= 0 }
+    #expect(try #require(try position()) == (start: 3, lag: 1))
+    #expect(fetch() == [3])
+  }
+
   @Test func jobsThatALeaderTookFromTheBucketStayFinished() throws {
     let bucket = SimulatedBucket(in: cluster.world, random: RandomSource(seed: 1))
     cluster.bucket = bucket

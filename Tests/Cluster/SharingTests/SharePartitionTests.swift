@@ -132,6 +132,30 @@ func offsets(_ range: Range<Int64>) -> Range<Offset> { Offset(range.lowerBound).
     #expect(state.start == Offset(1))
   }
 
+  @Test func aRefundedAttemptDoesNotCount() {
+    var refund = Acknowledgement(offsets(0..<10), .release)
+    refund.isRefund = true
+    fetch(ann)
+    say(.release, 0..<10, by: ann)
+    for _ in 0..<6 {
+      #expect(fetch(ann) == ["0-9 x2"])
+      #expect(partition.acknowledge([refund], by: ann, at: now) == .none)
+    }
+    changeLeader()
+    #expect(fetch(bob) == ["0-9 x2"])
+  }
+
+  @Test func exhaustedAndDeletedRecordsAreLossesButRejectedOnesAreNot() {
+    partition.rules.deliveryLimit = 1
+    fetch(ann)
+    _ = partition.acknowledge([Acknowledgement(offsets(0..<4), .reject)], by: ann, at: now)
+    partition.release(ann, at: now)
+    partition.follow(logStart: Offset(15))
+    let changes = partition.takeChanges()
+    #expect(changes.dropped == [offsets(4..<10)] && changes.expired == [offsets(10..<15)])
+    #expect(partition.takeChanges().dropped.isEmpty)
+  }
+
   @Test func aReleasedRecordRestsForTheBackoff() {
     partition.rules.backoff = .seconds(5)
     fetch(ann)
@@ -177,9 +201,11 @@ func offsets(_ range: Range<Int64>) -> Range<Offset> { Offset(range.lowerBound).
   @Test func aNewLeaderWritesTheLetterThatTheLastOneOwed() {
     partition.rules.deadLetterTopic = "dlq.jobs"
     partition.rules.deliveryLimit = 2
-    for _ in 0..<2 {
-      fetch(ann)
-      say(.release, 0..<10, by: ann)
+    fetch(ann)
+    say(.release, 0..<10, by: ann)
+    for offset in Int64(0)..<10 {
+      #expect(fetch(ann) == ["\(offset)-\(offset) x2"], "a last attempt is for one record")
+      say(.release, offset..<offset + 1, by: ann)
     }
     changeLeader()
     #expect(fetch(bob).isEmpty)

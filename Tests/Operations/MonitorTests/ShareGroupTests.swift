@@ -87,13 +87,15 @@ struct ShareGroupTests {
     var first = ShareReport()
     first.group = "jobs"
     first.redeliveries = 4
+    first.rejected = 3
     first.givenUp = 1
     first.deadLetters = 1
     var second = first
     second.fullWindows = [window]
     let model = look([(10, 3)], reports: [1: [first], 2: [second], 3: []])
     #expect(
-      table(model).last?.joined(separator: " ") == "jobs 1 3 8 2 2 0 full window: user-actions-0 held by resizer (m1)")
+      table(model).last?.joined(separator: " ")
+        == "jobs 1 3 8 6 2 2 0 ? full window: user-actions-0 held by resizer (m1)")
     #expect(firing.isEmpty && model.verdict.word == .healthy)
   }
 }

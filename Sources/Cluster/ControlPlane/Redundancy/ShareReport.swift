@@ -40,6 +40,19 @@ package struct ShareReport: WireStruct {
   package var fullWindows: [FullWindow] = []
   private var laterFields = UnknownTags()
 
+  /// When the broker's counters were zero, in milliseconds since 1970. It also applies to groups that the broker has
+  /// forgotten, so it is sent in a report without a group. Release 0.5 sends none.
+  package var countedSince: Int64? {
+    get { (laterFields[0] as [Time]).first?.milliseconds }
+    set { laterFields[0] = newValue.map { [Time(milliseconds: $0)] } ?? [Time]() }
+  }
+
+  private struct Time: WireStruct {
+    var milliseconds: Int64 = 0
+
+    mutating func code(_ c: inout Coder) throws(DecodeError) { try c.int64(&milliseconds) }
+  }
+
   package static let noticeMinutes: Int64 = 5
   package static let mostFullWindows = 10
 

@@ -11,6 +11,8 @@ package struct Acknowledgement: Equatable, Sendable {
 
   package var offsets: Range<Offset>
   package let verdict: Verdict
+  /// For a release: the member failed, not the record, so the delivery attempt does not count.
+  package var isRefund = false
 
   package init(_ offsets: Range<Offset>, _ verdict: Verdict) {
     self.offsets = offsets

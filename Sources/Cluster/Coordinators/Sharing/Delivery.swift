@@ -9,7 +9,11 @@ package struct Delivery {
   package private(set) var ranges: [ShareFetchResponse.AcquiredRecords] = []
   /// How many more records the member wants. A whole batch may take it below 0.
   package private(set) var wanted: Int64
-  /// Whether it has met records that have often failed, which go alone.
+  /// False if the response already has records of another partition.
+  package var isFirstInResponse = true
+  /// In-flight ranges that overlap these offsets are left for a later request.
+  package var excluded: Range<Offset>?
+  /// Whether it has reached records that failed repeatedly. They share a response with no others.
   var isClosed = false
 
   package init(to holder: Holder, wanted: Int64, isExact: Bool) {

@@ -32,6 +32,10 @@ struct InFlightRange: Sendable {
   var holder: Holder? { if case .acquired(let holder, _) = state { holder } else { nil } }
   var abandonment: Abandonment? { if case .archiving(let cause) = state { cause } else { nil } }
 
+  func isAvailable(excluding excluded: Range<Offset>?) -> Bool {
+    state == .available && excluded?.overlaps(offsets) != true
+  }
+
   var deadline: Instant {
     switch state {
     case .backingOff(let until), .acquired(_, let until): until

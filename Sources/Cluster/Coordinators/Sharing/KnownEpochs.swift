@@ -18,7 +18,7 @@ package struct KnownEpochs: Equatable, Sendable {
     }
   }
 
-  /// The oldest comes first. Later epochs are missing after a reset, in a mirror, and if Apache Kafka has led since.
+  /// The oldest comes first. Later epochs are missing in a mirror, and if Apache Kafka has led since.
   private var entries: [Entry] = []
 
   private static let tag: UInt32 = 10_001
@@ -41,6 +41,8 @@ package struct KnownEpochs: Equatable, Sendable {
   }
 
   package func write(into tags: inout UnknownTags) { tags[Self.tag] = entries }
+
+  package var latest: LeaderEpoch? { entries.last.map { LeaderEpoch($0.epoch) } }
 
   /// Estimated size in memory or in a message. Bytes.
   package var bytes: Int { 16 * entries.count }

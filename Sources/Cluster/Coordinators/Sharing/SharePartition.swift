@@ -7,7 +7,7 @@ import Primitives
 /// | available    | acquired                    | a ShareFetch response delivers the record             |
 /// | acquired     | acknowledged                | its holder accepts it                                 |
 /// | acquired     | backing off, then available | its holder releases it, or the share session ends     |
-/// | acquired     | available                   | its acquisition lock expires                          |
+/// | acquired     | available                   | its lock expires, or its holder refunds the attempt   |
 /// | acquired     | archiving                   | its holder rejects it, or its last attempt fails      |
 /// | archiving    | archived                    | its dead-letter record is written, if it needs one    |
 /// | not acquired | archived                    | it is a control record, aborted, compacted or deleted |
@@ -21,6 +21,10 @@ package struct SharePartition: Sendable {
     package let ranges: [StoredRange]
     /// They count once the write has succeeded. Otherwise the next leader would count the same records again.
     package let counts: ShareCounts
+    /// Offsets that have reached the delivery limit and got no dead-letter record.
+    package let dropped: [Range<Offset>]
+    /// Offsets that were deleted from the log before the group had finished them.
+    package let expired: [Range<Offset>]
   }
 
   /// Neighbouring records that wait for their dead letters.
@@ -39,6 +43,8 @@ package struct SharePartition: Sendable {
   private var storedStart = Offset.none
   private var hasUnwrittenRanges = false
   private var counts = ShareCounts()
+  private var dropped: [Range<Offset>] = []
+  private var expired: [Range<Offset>] = []
 
   /// How far the rest of a batch may reach beyond the window's length. This bounds the size of a stored state.
   private static let maxOvershoot: Int64 = 10_000
@@ -71,12 +77,12 @@ package struct SharePartition: Sendable {
   // MARK: deliveries
 
   /// The offsets to read for a member that wants so many records. Nil if there is none to deliver below `end`.
-  package func wanted(_ count: Int64, below end: Offset) -> Range<Offset>? {
+  package func wanted(_ count: Int64, below end: Offset, excluding excluded: Range<Offset>? = nil) -> Range<Offset>? {
     guard storedStart >= .zero else { return nil }
     var first: Offset?
     var last = inFlight.start
     var left = count
-    for range in inFlight.all where range.state == .available {
+    for range in inFlight.all where range.isAvailable(excluding: excluded) {
       first = first ?? range.offsets.lowerBound
       last = min(range.offsets.upperBound, range.offsets.lowerBound + left)
       left -= range.offsets.length
@@ -100,7 +106,8 @@ package struct SharePartition: Sendable {
     }
     let wantedBefore = delivery.wanted
     var rest = batch
-    while let range = inFlight.touching(rest).first(where: { $0.state == .available }), !rest.isEmpty {
+    let excluded = delivery.excluded
+    while let range = inFlight.touching(rest).first(where: { $0.isAvailable(excluding: excluded) }), !rest.isEmpty {
       var offsets = range.offsets.clamped(to: rest)
       rest = offsets.upperBound..<rest.upperBound
       guard range.deliveries < rules.deliveryLimit else {
@@ -111,7 +118,7 @@ package struct SharePartition: Sendable {
       var most = delivery.isExact ? delivery.wanted : offsets.length
       if let throttledCount = rules.throttledCount(ofBatch: batch.length, after: range.deliveries) {
         delivery.isClosed = true
-        most = delivery.ranges.isEmpty ? min(most, throttledCount) : 0
+        most = delivery.isFirstInResponse && delivery.ranges.isEmpty ? min(most, throttledCount) : 0
       }
       offsets = offsets.lowerBound..<min(offsets.upperBound, offsets.lowerBound + most)
       if !offsets.isEmpty { lock(offsets, after: range.deliveries, for: &delivery, at: now) }
@@ -149,6 +156,7 @@ package struct SharePartition: Sendable {
     change(start..<logStart) { partition, range in
       guard range.holder == nil, !range.isFinished else { return }
       partition.counts.lost += range.offsets.length
+      partition.expired.append(range.offsets)
       partition.finish(&range, .archived)
     }
   }
@@ -173,6 +181,9 @@ package struct SharePartition: Sendable {
           partition.finish(&range, .acknowledged)
         case .gap: partition.finish(&range, .archived)
         case .reject: partition.abandon(&range, .rejected)
+        case .release where one.isRefund:
+          range.deliveries -= 1
+          range.state = .available
         case .release: partition.free(&range, backoffFrom: now)
         case .renew: range.state = .acquired(by: holder, until: now + partition.rules.lockDuration)
         }
@@ -243,7 +254,7 @@ package struct SharePartition: Sendable {
     counts.deadLetters += Int64(written)
     for finished in offsets {
       change(finished) { partition, range in
-        if let cause = range.abandonment { partition.archive(&range, cause) }
+        if let cause = range.abandonment { partition.archive(&range, cause, hasDeadLetter: written > 0) }
       }
     }
   }
@@ -261,10 +272,14 @@ package struct SharePartition: Sendable {
         range.isWritten = true
       }
     }
-    defer { counts = ShareCounts() }
+    defer {
+      counts = ShareCounts()
+      dropped = []
+      expired = []
+    }
     hasUnwrittenRanges = false
     writtenStart = start
-    return Changes(start: start, ranges: ranges, counts: counts)
+    return Changes(start: start, ranges: ranges, counts: counts, dropped: dropped, expired: expired)
   }
 
   package mutating func stored(_ changes: Changes) {
@@ -302,7 +317,9 @@ package struct SharePartition: Sendable {
     range.isWritten = false
   }
 
-  private mutating func archive(_ range: inout InFlightRange, _ cause: Abandonment) {
+  private mutating func archive(_ range: inout InFlightRange, _ cause: Abandonment, hasDeadLetter: Bool = false) {
+    // A rejection is no loss, because a worker has decided it.
+    if cause == .exhausted, !hasDeadLetter { dropped.append(range.offsets) }
     switch cause {
     case .rejected: counts.rejected += range.offsets.length
     case .exhausted: counts.givenUp += range.offsets.length

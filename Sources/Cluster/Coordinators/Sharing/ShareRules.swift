@@ -37,8 +37,9 @@ package struct ShareRules: Sendable {
   /// One bad record may be what makes a member fail. So deliveries halve after half of the attempts, and the last
   /// attempt is for one record alone.
   func throttledCount(ofBatch length: Int64, after deliveries: Int16) -> Int64? {
+    if deliveries > 0, deliveries >= deliveryLimit - 1 { return 1 }
     let threshold = max(2, (deliveryLimit + 1) / 2)
     guard deliveries >= threshold else { return nil }
-    return deliveries + 1 >= deliveryLimit ? 1 : max(1, length >> (deliveries - threshold + 1))
+    return max(1, length >> (deliveries - threshold + 1))
   }
 }

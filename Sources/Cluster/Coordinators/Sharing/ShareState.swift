@@ -51,7 +51,7 @@ package struct ShareState: Equatable, Sendable {
   package var stateEpoch: Int32
   /// The only leader of the partition that may write. Below zero until one has read the state; see `resetMark`.
   package var leaderEpoch = LeaderEpoch.none
-  /// The epochs of the log when a leader last read the state. A reset keeps them, except in a mirror.
+  /// The epochs of the log when the state was last reset, or read by a leader.
   var epochs = KnownEpochs()
   /// All records below it are finished. None until the first leader has applied `share.auto.offset.reset`.
   package private(set) var start: Offset

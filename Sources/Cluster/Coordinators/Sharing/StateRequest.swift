@@ -4,8 +4,8 @@ import Primitives
 package struct StateRequest: Sendable {
   package enum Action: Sendable {
     /// Replaces the state if it has a lower epoch, and creates it if there is none. With the same epoch, it
-    /// changes nothing. An epoch of −1 stands for the next one.
-    case initialize(stateEpoch: Int32, start: Offset)
+    /// changes nothing. An epoch of −1 stands for the next one. `epochs` are those of the leader's log, if known.
+    case initialize(stateEpoch: Int32, start: Offset, epochs: KnownEpochs = KnownEpochs())
     /// Gets the state, and fences earlier leaders. In the same step, it forgets the records that the log has lost,
     /// and stores the log's epochs for the next leader.
     case read(LeaderEpoch, LogComparison? = nil, KnownEpochs = KnownEpochs())
@@ -84,7 +84,8 @@ extension StateRequest {
     switch action {
     case .summarize: .answer(stored.map(StateAnswer.init) ?? StateAnswer())
     case .delete: stored == nil ? .answer(StateAnswer()) : .replace(nil)
-    case .initialize(let stateEpoch, let start): Self.initialize(stored, stateEpoch, start, in: partition())
+    case .initialize(let stateEpoch, let start, let epochs):
+      Self.initialize(stored, stateEpoch, start, epochs, in: partition())
     case .read(let leaderEpoch, let log, let epochs):
       stored.map { Self.read($0, leaderEpoch, log, epochs) } ?? .answer(StateAnswer(StateAnswer.missing))
     case .write(let stateEpoch, let leaderEpoch, let start, let ranges):
@@ -93,7 +94,7 @@ extension StateRequest {
   }
 
   private static func initialize(
-    _ stored: ShareState?, _ stateEpoch: Int32, _ start: Offset, in partition: PartitionFacts
+    _ stored: ShareState?, _ stateEpoch: Int32, _ start: Offset, _ epochs: KnownEpochs, in partition: PartitionFacts
   ) -> Decision {
     let epoch = stateEpoch < 0 ? (stored?.stateEpoch ?? -1).adding(clamping: 1) : stateEpoch
     var fence = stored
@@ -106,9 +107,10 @@ extension StateRequest {
     var state = ShareState(stateEpoch: epoch, start: start)
     state.snapshotEpoch = stored?.snapshotEpoch ?? -1
     // An unclean election may take the records below the start, before any leader has read the state.
-    if start > .zero { state.leaderEpoch = partition.leaderEpoch.resetMark }
-    // A mirror's new start speaks of its source's log, which may have replaced the one that the state knew.
-    if let stored, !partition.isMirror { state.epochs = stored.epochs }
+    if start > .zero { state.leaderEpoch = (epochs.latest ?? partition.leaderEpoch).resetMark }
+    state.epochs = epochs
+    // Older epochs may cause redeliveries, but never skip a record. A mirror's source may have replaced that log.
+    if epochs.latest == nil, let stored, !partition.isMirror { state.epochs = stored.epochs }
     return .replace(state)
   }
 

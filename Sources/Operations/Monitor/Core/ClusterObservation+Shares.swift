@@ -5,7 +5,9 @@ extension ClusterObservation {
   /// Adds what only share groups have: the leaders' figures, and the offsets that were deleted ahead of them.
   func completing(_ views: [GroupView]) -> [GroupView] {
     let observed = (groups ?? []).filter(\.isShareGroup)
-    let reports = Dictionary(grouping: (shares ?? [:]).sorted { $0.key < $1.key }.flatMap(\.value), by: \.group)
+    let all = (shares ?? [:]).sorted { $0.key < $1.key }.flatMap(\.value)
+    let reports = Dictionary(grouping: all.filter { !$0.group.isEmpty }, by: \.group)
+    let countedSince = all.compactMap(\.countedSince).max()
     guard !observed.isEmpty || !reports.isEmpty else { return views }
     let byName = Dictionary(observed.map { ($0.name, $0) }) { first, _ in first }
     let logs = Dictionary((extents ?? []).map { (Place(topic: $0.topic, partition: $0.partition), $0) }) { $1 }
@@ -17,6 +19,7 @@ extension ClusterObservation {
       view.overtaken = group?.overtaken(in: logs)
       guard shares != nil else { return view }
       view.share = (reports[view.name] ?? []).reduce(into: ShareView()) { $0.add($1, clients: group?.clients ?? [:]) }
+      view.share?.countedSince = countedSince
       return view
     }
   }

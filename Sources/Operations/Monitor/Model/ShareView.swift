@@ -12,6 +12,8 @@ public struct ShareView: Codable, Sendable, Equatable {
     public var client: String?
   }
 
+  /// The counters are complete from this time on, when a broker last reset its own. Milliseconds since 1970.
+  public var countedSince: Int64?
   /// Deliveries that were not their record's first.
   public var redeliveries: Int64 = 0
   public var rejected: Int64 = 0

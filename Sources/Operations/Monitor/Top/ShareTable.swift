@@ -1,5 +1,6 @@
 import CommandLineTool
 import JSON
+import Primitives
 
 /// Share groups in `status` and `top`.
 extension GrowthTable {
@@ -12,21 +13,30 @@ extension GrowthTable {
     guard !groups.isEmpty else { return nil }
     // Apache Kafka reports no figures.
     let hasFigures = groups.contains { $0.share != nil }
-    let figures = [">REDELIVERED", ">GIVEN UP", ">DEAD LETTERS", ">DELETED", "HELD BACK BY"]
+    let figures = [
+      ">REDELIVERED", ">REJECTED", ">GIVEN UP", ">DEAD LETTERS", ">DELETED", "COUNTED SINCE", "HELD BACK BY",
+    ]
     let headings = ["SHARE GROUP", ">MEMBERS", ">LAG"] + (hasFigures ? figures : [])
     var rows = groups.prefix(most).map { group -> ([String], Terminal.Style?) in
       let share = group.share
       let numbers: [Int64?] = [
-        group.members.map { Int64($0) }, group.lag, share?.redeliveries, share?.givenUp, share?.deadLetters,
+        group.members.map { Int64($0) }, group.lag, share?.redeliveries, share?.rejected, share?.givenUp,
+        share?.deadLetters,
         share?.lost,
       ]
-      let cells = [group.name] + numbers.map(cell) + [obstacle(share)]
+      let since = share?.countedSince.map(minute) ?? "?"
+      let cells = [group.name] + numbers.map(cell) + [since, obstacle(share)]
       return (Array(cells.prefix(headings.count)), group.hasTrouble ? .red : nil)
     }
     if groups.count > most {
       rows.append((["and \(groups.count - most) more"] + headings.dropFirst().map { _ in "" }, nil))
     }
     return GrowthTable(headings: headings, rows: rows)
+  }
+
+  /// Such as `2026-11-24T19:24Z`.
+  private static func minute(_ milliseconds: Int64) -> String {
+    String(decoding: Timestamp.text(milliseconds: milliseconds).prefix(16), as: UTF8.self) + "Z"
   }
 
   private static func cell(_ number: Int64?) -> String { number.map { Text.grouped(Int(clamping: $0)) } ?? "?" }
@@ -64,6 +74,7 @@ extension StatusReport {
         "given_up": (share?.givenUp).json, "lost": (share?.lost).json, "dead_letters": (share?.deadLetters).json,
         "waiting_dead_letters": (share?.waitingLetters).json, "dead_letter_trouble": (share?.letterTrouble).json,
         "waits_for_bucket": (share?.waitsForBucket).json, "full_windows": windows?.json ?? .null,
+        "counted_since": (share?.countedSince).json,
       ]
     }.json
   }

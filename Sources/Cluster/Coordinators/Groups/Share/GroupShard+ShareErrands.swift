@@ -5,7 +5,7 @@ import Wire
 struct ShareErrands: Sendable {
   /// The number of the errand under way. A group has one at a time.
   var running: UInt64?
-  /// An operator's reset or deletion, from its first record until its answer. No member can join meanwhile.
+  /// A client's request to set or delete start offsets, from its first record until its response.
   var order: Group.DeferredRequest?
   /// After a failure, the group's own errands pause until then.
   var pausedUntil = Instant.zero
@@ -22,7 +22,9 @@ extension GroupShard {
   ) throws(MemberRefusal) {
     guard !group.id.isEmpty else { throw MemberRefusal(.invalidGroupId) }
     try checkIsShare(group, mayBeNew: asked.request.newStarts != nil)
-    guard !group.hasMembers else { throw MemberRefusal(.nonEmptyGroup, "The group is not empty.") }
+    if group.hasMembers, asked.request.needsEmptyGroup {
+      throw MemberRefusal(.nonEmptyGroup, "The group is not empty.")
+    }
     // A reset must not mix with the rest of a deletion that has failed.
     let isDeleting = asked.request.newStarts != nil && group.share?.topics.values.contains(where: \.isDeleting) == true
     if isDeleting { tidyShareGroup(&group, at: time, into: &effects) }
@@ -61,7 +63,7 @@ extension GroupShard {
         errand.steps[TopicIDPartition(id, PartitionID(index))] = topic.isDeleting ? .delete : .create(start)
       }
     }
-    for (partition, start) in group.errands.order?.request.newStarts ?? [:] { errand.steps[partition] = .reset(start) }
+    errand.steps.merge(group.errands.order?.request.newStarts ?? [:]) { $1 }
     guard !errand.steps.isEmpty || group.errands.order != nil else { return }
     if checksAll {
       group.errands.nextCheck = time.now + configuration.share.sessionTimeout(facts.settings(ofGroup: group.id))
@@ -116,10 +118,20 @@ extension GroupShard {
 }
 
 extension GroupRequest {
-  /// Nil unless it is a reset of a share group.
-  fileprivate var newStarts: [TopicIDPartition: Offset]? {
-    guard case .share(let request) = self, case .reset(let starts) = request.action else { return nil }
-    return starts
+  /// Nil unless it sets start offsets of a share group.
+  fileprivate var newStarts: [TopicIDPartition: ShareErrand.Step]? {
+    guard case .share(let request) = self else { return nil }
+    switch request.action {
+    case .reset(let starts): return starts.mapValues { .reset($0) }
+    case .initialize(let starts): return starts.mapValues { .initialize($0) }
+    default: return nil
+    }
+  }
+
+  /// Whether the share group must stay empty until this change of its start offsets is complete.
+  var needsEmptyGroup: Bool {
+    guard case .share(let request) = self, case .initialize = request.action else { return true }
+    return false
   }
 
   /// Whether it deletes a share group's states of this topic.

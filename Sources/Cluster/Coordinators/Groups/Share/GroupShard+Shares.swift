@@ -12,7 +12,7 @@ extension GroupShard {
       case .heartbeat(let heartbeat): try self.heartbeat(heartbeat, asked, &group, at: time, into: &effects)
       case .describe: effects.append(.reply(asked.token, .share(.described(try describe(share: group)))))
       case .partitions: effects.append(.reply(asked.token, .share(partitions(of: group.share ?? ShareGroup()))))
-      case .reset, .forget: try beginOrder(asked, &group, at: time, into: &effects)
+      case .reset, .initialize, .forget: try beginOrder(asked, &group, at: time, into: &effects)
       case .errandEnded(let errand, let failures):
         effects.append(.reply(asked.token, .share(.changed(failures: failures, unknownTopics: []))))
         endErrand(errand, failures: failures, &group, at: time, into: &effects)
@@ -47,7 +47,7 @@ extension GroupShard {
   ) throws(MemberRefusal) {
     try request.check()
     try checkIsShare(group, mayBeNew: request.memberEpoch == 0)
-    guard group.errands.order == nil else {
+    guard group.errands.order?.request.needsEmptyGroup != true else {
       throw MemberRefusal(.coordinatorLoadInProgress, "The group's positions are being changed. Try again.")
     }
     var revision = ShareRevision(of: group, in: self)

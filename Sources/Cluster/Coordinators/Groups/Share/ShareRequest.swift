@@ -10,6 +10,8 @@ public struct ShareRequest: Sendable, Equatable {
     case partitions
     /// Gives existing partitions new starts. The group must be empty, and is created if there is none.
     case reset([TopicIDPartition: Offset])
+    /// Sets the start offsets of partitions that have none. The group may have members.
+    case initialize([TopicIDPartition: Offset])
     /// Deletes the states of these topics. The group must be empty.
     case forget(Set<TopicID>)
     /// The shell has done what it could of an errand.
@@ -60,6 +62,8 @@ public struct ShareErrand: Sendable, Equatable {
     case create(Offset)
     /// Replaces the state by one with this start.
     case reset(Offset)
+    /// Like `reset`, unless the state already has a start offset.
+    case initialize(Offset)
     case delete
   }
 

@@ -1,5 +1,6 @@
 import Partitions
 import Primitives
+import Sharing
 import Wire
 
 /// OffsetForLeaderEpoch, versions 2–4: where a leader epoch ends. Followers need it to truncate their logs, and
@@ -16,6 +17,7 @@ final class LeaderEpochHandler {
       row.topic = topic.topic
       return row
     }
+    let includesEpochs = ShareExtension.includeEpochs.isSet(in: request.unknownTags)
     context.eachPartition(of: request.topics, count: \.partitions.count) { [unowned self] topic, index in
       let wanted = request.topics[topic].partitions[index]
       var answer = OffsetForLeaderEpochResponse.EpochEndOffset()
@@ -30,6 +32,7 @@ final class LeaderEpochHandler {
         } else if let end = partition.log.endOffset(for: LeaderEpoch(wanted.leaderEpoch)) {
           answer.leaderEpoch = end.epoch.rawValue
           answer.endOffset = end.offset.rawValue
+          if includesEpochs { KnownEpochs(of: partition).write(into: &answer.unknownTags) }
         }
       }
       response.topics[topic].partitions.append(answer)

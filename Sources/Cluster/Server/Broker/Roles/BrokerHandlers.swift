@@ -78,7 +78,7 @@ struct BrokerHandlers {
     consumerGroups = ConsumerGroupsHandler(view, groupHost)
     shareFetch = ShareFetchHandler(sharing)
     shareGroups = ShareGroupsHandler(view, groupHost, sharing.positions)
-    shareErrands = ShareErrandRunner(data, groupHost, sharing.calls, automaticTopics)
+    shareErrands = ShareErrandRunner(groupHost, sharing)
     channels = [verifier.calls.channels, transactionHost.markers.calls.channels] + sharing.channels
     offsets = OffsetsHandler(view, groupHost, verifier)
     filePasswords = FilePasswords(directory.configuration, view, controller)

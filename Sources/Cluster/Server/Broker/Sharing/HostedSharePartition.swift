@@ -110,9 +110,9 @@ final class HostedSharePartition {
   }
 
   /// The offsets to read for so many records, and the end of those that the group may get. Call `prepare` first.
-  func wanted(_ count: Int64) -> (offsets: Range<Offset>, end: Offset)? {
+  func wanted(_ count: Int64, excluding excluded: Range<Offset>? = nil) -> (offsets: Range<Offset>, end: Offset)? {
     guard let isReadCommitted = core?.rules.isReadCommitted,
-      let offsets = core?.wanted(count, below: partition.highWatermark)
+      let offsets = core?.wanted(count, below: partition.highWatermark, excluding: excluded)
     else { return nil }
     let end = partition.readableEnd(from: offsets.lowerBound, isReadCommitted: isReadCommitted)
     return offsets.lowerBound < end ? (offsets.clamped(to: offsets.lowerBound..<end), end) : nil

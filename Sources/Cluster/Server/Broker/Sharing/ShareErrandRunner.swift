@@ -9,15 +9,17 @@ final class ShareErrandRunner {
   private let data: DataLoop
   private let groups: GroupHost
   private let calls: StateCalls
+  private let positions: SharePositions
   private let automaticTopics: AutomaticTopics
   /// An operator may be waiting for the errand.
   private static let timeout = TimeSpan.seconds(10)
 
-  init(_ data: DataLoop, _ groups: GroupHost, _ calls: StateCalls, _ automaticTopics: AutomaticTopics) {
-    self.data = data
+  init(_ groups: GroupHost, _ parts: SharingParts) {
     self.groups = groups
-    self.calls = calls
-    self.automaticTopics = automaticTopics
+    data = parts.data
+    calls = parts.calls
+    positions = parts.positions
+    automaticTopics = parts.automaticTopics
     groups.coordinator.announced = { [weak self] shard, news in
       guard case .share(.errand(let errand)) = news else { return }
       self?.data.atEndOfTurn { self?.run(errand, of: shard) }
@@ -39,10 +41,14 @@ final class ShareErrandRunner {
       createStateTopicIfMissing()
       return waiting > 0 && groups.coordinator.read(shard, \.servingEpoch) == epoch
     }
-    for (partition, step) in errand.steps.sorted(by: { $0.key < $1.key }) {
-      perform(step, ShareKey(group: errand.group, partition), while: isWanted) { isDone in
-        if isDone { failures.remove(partition) }
-        finish(1)
+    // A start offset refers to the leader's current log. Compared with older epochs, a failover could undo it.
+    positions.epochs(of: errand.steps.filter { $0.value.skipsRecords }.keys.sorted()) { [self] epochs in
+      for (partition, step) in errand.steps.sorted(by: { $0.key < $1.key }) {
+        let key = ShareKey(group: errand.group, partition)
+        perform(step, key, epochs[partition] ?? KnownEpochs(), while: isWanted) { isDone in
+          if isDone { failures.remove(partition) }
+          finish(1)
+        }
       }
     }
     finish(1)
@@ -55,7 +61,8 @@ final class ShareErrandRunner {
   }
 
   private func perform(
-    _ step: ShareErrand.Step, _ key: ShareKey, while isWanted: @escaping () -> Bool, _ done: @escaping (Bool) -> Void
+    _ step: ShareErrand.Step, _ key: ShareKey, _ epochs: KnownEpochs, while isWanted: @escaping () -> Bool,
+    _ done: @escaping (Bool) -> Void
   ) {
     func call(_ action: StateRequest.Action, _ then: @escaping (StateAnswer) -> Void) {
       calls.call(StateRequest(key, action), while: isWanted, then)
@@ -65,15 +72,26 @@ final class ShareErrandRunner {
     case .create(let start):
       // With the lowest epoch, it replaces no state.
       call(.initialize(stateEpoch: 0, start: start)) { done($0.error == .none || $0.error == .fencedStateEpoch) }
-    case .reset(let start):
+    case .reset(let start), .initialize(let start):
       // The request names its epoch, so that a late repetition cannot undo what members have done since.
       call(.summarize) { [self] summary in
         guard summary.error == .none else { return done(false) }
-        call(.initialize(stateEpoch: summary.stateEpoch.adding(clamping: 1), start: start)) { [self] answer in
+        if case .initialize = step, summary.start >= .zero { return done(true) }
+        let stateEpoch = summary.stateEpoch.adding(clamping: 1)
+        call(.initialize(stateEpoch: stateEpoch, start: start, epochs: epochs)) { [self] answer in
           guard answer.error == .fencedStateEpoch, isWanted() else { return done(answer.error == .none) }
-          data.retry(after: 1) { self.perform(step, key, while: isWanted, done) }
+          data.retry(after: 1) { self.perform(step, key, epochs, while: isWanted, done) }
         }
       }
+    }
+  }
+}
+
+extension ShareErrand.Step {
+  fileprivate var skipsRecords: Bool {
+    switch self {
+    case .reset(let start), .initialize(let start): start > .zero
+    case .create, .delete: false
     }
   }
 }

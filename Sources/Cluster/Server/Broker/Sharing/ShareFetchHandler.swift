@@ -8,6 +8,8 @@ final class ShareFetchHandler {
   let parts: SharingParts
   /// The groups that have fetched here. One without sessions stays for the sake of its counts.
   private(set) var groups: [String: HostedShareGroup] = [:]
+  /// When counts were last discarded, usually by the broker's start. Milliseconds since 1970.
+  private(set) var countedSince: Int64
   private(set) var sessionCount = 0
   /// The sessions that end with each connection.
   private var byConnection: [Int: [ShareSession]] = [:]
@@ -25,6 +27,7 @@ final class ShareFetchHandler {
 
   init(_ parts: SharingParts) {
     self.parts = parts
+    countedSince = parts.data.wallClock
     mostSessions = parts.data.cluster.file.integer(.groupShareMaxShareSessions)
     mostBytes = parts.data.cluster.file.integer(.fetchMaxBytes)
   }
@@ -72,7 +75,9 @@ final class ShareFetchHandler {
         for named in topic.partitions {
           let id = TopicIDPartition(topic.topicId, PartitionID(named.partitionIndex))
           if !named.acknowledgementBatches.isEmpty {
-            operation.acknowledge(named.acknowledgementBatches, in: session.part(id), mayRenew: request.isRenewAck)
+            operation.acknowledge(
+              named.acknowledgementBatches, in: session.part(id), mayRenew: request.isRenewAck,
+              isRefund: ShareExtension.refundAttempts.isSet(in: request.unknownTags))
           }
           operation.place(of: id)
         }
@@ -150,6 +155,7 @@ final class ShareFetchHandler {
     guard sessionCount < mostSessions else { throw Refusal(.shareSessionLimitReached) }
     if groups[groupID] == nil, groups.count >= Self.manyGroups + sessionCount {
       groups = groups.filter { !$0.value.isIdle }
+      countedSince = data.wallClock
     }
     let group = groups[groupID] ?? HostedShareGroup(groupID, parts)
     groups[groupID] = group

@@ -2,6 +2,7 @@ import Groups
 import Metadata
 import Partitions
 import Primitives
+import Settings
 import Wire
 
 /// What a share group's coordinator is asked: ShareGroupHeartbeat (76), ShareGroupDescribe (77), and
@@ -58,17 +59,31 @@ final class ShareGroupsHandler {
       response.groups = rows
       context.reply(response, rows: rows.lazy.flatMap(\.topics).reduce(rows.count) { $0 + $1.partitions.count })
     }
+    let includesOffsetReset = ShareExtension.includeOffsetReset.isSet(in: request.unknownTags)
     context.each(request.groups.once(by: \.groupId)) { [unowned self] asked in
       let place = answers.expect()
+      let offsetReset = includesOffsetReset ? self.offsetReset(of: asked.groupId, context.access) : []
       self.ask(asked.groupId, .partitions, context) { [positions] response in
         guard case .partitions(let initialized, let added) = response else {
           return answers.take(SharePositions.GroupRow(asked.groupId, response.error), place)
         }
-        positions.describe(asked, initialized: initialized, added: added, context.access) { answers.take($0, place) }
+        positions.describe(asked, initialized: initialized, added: added, context.access) {
+          var row = $0
+          row.unknownTags[ShareOffsetReset.tag] = offsetReset
+          answers.take(row, place)
+        }
       }
     } then: {
       answers.allAsked()
     }
+  }
+
+  /// Empty unless the client may join the group.
+  private func offsetReset(of group: String, _ access: Access?) -> [ShareOffsetReset] {
+    guard access?.allows(.read, group: group, quietly: true) ?? true else { return [] }
+    var setting = ShareOffsetReset()
+    setting.value = cluster.settings(ofGroup: group)[GroupSettings.shareAutoOffsetReset.name]
+    return [setting]
   }
 
   func alterShareGroupOffsets(_ context: RequestContext, _ request: AlterShareGroupOffsetsRequest) {
@@ -94,7 +109,8 @@ final class ShareGroupsHandler {
       }
       return answer
     }
-    ask(request.groupId, .reset(starts), context) { outcome in
+    let onlyMissing = ShareExtension.onlyMissingOffsets.isSet(in: request.unknownTags)
+    ask(request.groupId, onlyMissing ? .initialize(starts) : .reset(starts), context) { outcome in
       guard case .changed(let failures, _) = outcome, failures.isEmpty else {
         response = Response(outcome.error.code)
         response.errorMessage = outcome.error.message

@@ -28,6 +28,8 @@ final class ShareOperation {
   private var limits: FetchLimits?
   private var rows: [(id: TopicIDPartition, row: Row, payload: OutputBuffer?)] = []
   private var places: [TopicIDPartition: Int] = [:]
+  /// From the first to the last offset that this request releases.
+  private var released: [TopicIDPartition: Range<Offset>] = [:]
   private var unstored = 0
   private let acknowledgementsEnd: Instant
   private var isStarted = false
@@ -59,12 +61,19 @@ final class ShareOperation {
   }
 
   /// Applies one partition's acknowledgements. Call it before ``start()``.
-  func acknowledge(_ batches: [ShareFetchRequest.AcknowledgementBatch], in part: ShareSession.Part, mayRenew: Bool) {
+  func acknowledge(
+    _ batches: [ShareFetchRequest.AcknowledgementBatch], in part: ShareSession.Part, mayRenew: Bool,
+    isRefund: Bool = false
+  ) {
     let isRepeated = places[part.id] != nil
     let place = place(of: part.id)
     func answer(_ code: ErrorCode) { rows[place].row.acknowledgeErrorCode = code.rawValue }
-    guard !isRepeated, let all = Acknowledgement.all(in: batches, mayRenew: mayRenew) else {
+    guard !isRepeated, var all = Acknowledgement.all(in: batches, mayRenew: mayRenew) else {
       return answer(.invalidRequest)
+    }
+    for index in all.indices where all[index].verdict == .release {
+      all[index].isRefund = isRefund
+      released[part.id] = (released[part.id] ?? all[index].offsets).lowerBound..<all[index].offsets.upperBound
     }
     switch session.sharePartition(of: part, context.access) {
     case .failure(let code): answer(code)
@@ -128,8 +137,15 @@ final class ShareOperation {
     return bytes >= Double(limits.minBytes)
   }
 
-  /// Locks records, and notes errors. Returns whether the response must be sent now.
+  /// Acquires records, and notes errors. Returns whether the response must be sent now.
+  ///
+  /// As in Kafka, a request gets back the records that it releases only if there are no others. Otherwise one failing
+  /// member would use up their delivery attempts before another member could fetch them.
   private func collect(_ limits: FetchLimits) -> Bool {
+    collect(limits, excluding: released) || !released.isEmpty && collect(limits, excluding: [:])
+  }
+
+  private func collect(_ limits: FetchLimits, excluding excluded: [TopicIDPartition: Range<Offset>]) -> Bool {
     let limit = min(limits.maxBytes, context.session.connections.roomForAnswer(isFollower: false))
     var room = ShareRead.Room(bytes: limit)
     var wanted = limits.records
@@ -144,9 +160,11 @@ final class ShareOperation {
         error = hosted.loadError ?? .none
         guard wanted > 0, room.bytes > 0 || room.isEmpty, hosted.hasFinished(write: part.awaitedWrite) else { break }
         var delivery = Delivery(to: session.holder, wanted: wanted, isExact: limits.isExact)
+        delivery.isFirstInResponse = lastServed == nil
+        delivery.excluded = excluded[part.id]
         error = deliver(from: hosted, &delivery, &room) ?? error
         if !delivery.ranges.isEmpty { lastServed = index }
-        wanted = delivery.wanted
+        wanted = delivery.isFull ? 0 : delivery.wanted
       }
       if error != .none || places[part.id] != nil { rows[place(of: part.id)].row.errorCode = error.rawValue }
       if error != part.reportedError, error != .none { hasNewError = true }
@@ -162,7 +180,7 @@ final class ShareOperation {
     -> ErrorCode?
   {
     hosted.prepare()
-    guard let (offsets, end) = hosted.wanted(delivery.wanted) else { return nil }
+    guard let (offsets, end) = hosted.wanted(delivery.wanted, excluding: delivery.excluded) else { return nil }
     let partition = hosted.partition
     // The load may end before this call does.
     let wake = { [weak self, data] in data.atEndOfTurn { self?.proceed() } }
@@ -257,7 +275,7 @@ final class ShareOperation {
 }
 
 extension SharePartition {
-  /// Locks records in batches that were read from `offset` on, and removes the batches of which the member gets none.
+  /// Acquires records in batches that were read from `offset` on, and removes what the member does not need.
   fileprivate mutating func acquire(
     from offset: Offset, in payload: OutputBuffer, _ filter: BatchFilter, for delivery: inout Delivery, at now: Instant
   ) {
@@ -269,7 +287,13 @@ extension SharePartition {
       let isAdmitted = filter.admits(header)
       skip(next..<max(next, isAdmitted ? header.baseOffset : header.nextOffset))
       next = max(next, header.nextOffset)
+      let wantedBefore = delivery.wanted
       guard isAdmitted, acquire(header.baseOffset..<header.nextOffset, for: &delivery, at: now) else { continue }
+      if let trimmed = BatchTrimming.trim(bytes, header, to: delivery.ranges, count: wantedBefore - delivery.wanted) {
+        UnsafeMutableRawBufferPointer(rebasing: payload.bytes[kept...]).copyBytes(from: trimmed)
+        kept += trimmed.count
+        continue
+      }
       if kept + bytes.count < batches.position {
         UnsafeMutableRawBufferPointer(rebasing: payload.bytes[kept...]).copyMemory(from: bytes)
       }

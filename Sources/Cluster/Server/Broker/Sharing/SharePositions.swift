@@ -184,6 +184,28 @@ final class SharePositions {
     }
   }
 
+  /// Asks the leaders for the epochs of their logs. Mirror topics are missing, and so are partitions whose leader does
+  /// not respond, is deposed, or runs a release before 0.6.
+  func epochs(of partitions: [TopicIDPartition], _ done: @escaping ([TopicIDPartition: KnownEpochs]) -> Void) {
+    let cluster = data.cluster
+    func keepCurrent(_ found: [TopicIDPartition: KnownEpochs]) {
+      done(
+        found.filter { id, epochs in
+          (epochs.latest ?? LeaderEpoch.none) >= (cluster.partition(id)?.leaderEpoch ?? .zero)
+        })
+    }
+    askLeaders(of: partitions.filter { !cluster.isMirror($0.topic) }, keepCurrent) {
+      asked -> OffsetForLeaderEpochRequest in
+      var request = OffsetForLeaderEpochRequest(asked) { _ in 0 }
+      ShareExtension.includeEpochs.set(in: &request.unknownTags)
+      return request
+    } read: { response in
+      response.topics.flatMap { topic in
+        topic.partitions.map { (topic.topic, $0.partition, KnownEpochs(in: $0.unknownTags)) }
+      }
+    }
+  }
+
   private func askLeaders<Request: RequestMessage, Answer>(
     of wanted: [TopicIDPartition], _ done: @escaping ([TopicIDPartition: Answer]) -> Void,
     request: ([AskedTopic]) -> Request,

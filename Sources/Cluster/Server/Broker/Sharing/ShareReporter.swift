@@ -15,13 +15,16 @@ final class ShareReporter {
   /// Only the groups and topics that the client may describe.
   func reports(for access: Access?, at now: Instant) -> [ShareReport] {
     known = known.filter { handler.groups[$0.key] === $0.value.group }
-    return handler.groups.sorted { $0.key < $1.key }.compactMap { id, group in
-      guard access?.allows(.describe, group: id, quietly: true) ?? true else { return nil }
-      var losses = known[id]?.losses ?? RecentLosses()
-      losses.note(group.counts, at: now)
-      known[id] = (group, losses)
-      return Self.report(group, losses) { access?.allows(.describe, topic: $0, quietly: true) ?? true }
-    }
+    var broker = ShareReport()
+    broker.countedSince = handler.countedSince
+    return [broker]
+      + handler.groups.sorted { $0.key < $1.key }.compactMap { id, group in
+        guard access?.allows(.describe, group: id, quietly: true) ?? true else { return nil }
+        var losses = known[id]?.losses ?? RecentLosses()
+        losses.note(group.counts, at: now)
+        known[id] = (group, losses)
+        return Self.report(group, losses) { access?.allows(.describe, topic: $0, quietly: true) ?? true }
+      }
   }
 
   private static func report(_ group: HostedShareGroup, _ losses: RecentLosses, sees: (String) -> Bool) -> ShareReport {

@@ -30,9 +30,7 @@ final class StateHost {
     nonisolated(unsafe) let cluster = data.cluster
     let interval = cluster.file.span(.shareStateTopicPruneIntervalMs)
     let facts: @Sendable (TopicIDPartition) -> PartitionFacts = { id in
-      let mark = cluster.topic(id.topic).flatMap { cluster.image.mark(ofTopic: $0.name) }
-      return PartitionFacts(
-        leaderEpoch: cluster.partition(id)?.leaderEpoch ?? .none, isMirror: mark?.role == .following)
+      PartitionFacts(leaderEpoch: cluster.partition(id)?.leaderEpoch ?? .none, isMirror: cluster.isMirror(id.topic))
     }
     coordinator = Coordinator(data, of: "share state") { _ in
       StateShard(pruneInterval: interval, facts: facts) { cluster.partition($0) != nil }
@@ -109,6 +107,8 @@ final class StateHost {
 }
 
 extension ClusterView {
+  func isMirror(_ id: TopicID) -> Bool { topic(id).flatMap { image.mark(ofTopic: $0.name) }?.role == .following }
+
   /// The partition whose leader stores the key's state. Nil while `__share_group_state` does not exist.
   func statePartition(of key: ShareKey) -> TopicIDPartition? {
     coordinatorsPartition(of: key.text, in: InternalTopics.shareStates)

@@ -14,7 +14,7 @@ extension StateMessage {
   static func size(of item: StateRequest) -> Int {
     switch item.action {
     case .write(_, _, _, let ranges): 50 + 20 * ranges.count
-    case .read(_, _, let epochs): 50 + epochs.bytes
+    case .read(_, _, let epochs), .initialize(_, _, let epochs): 50 + epochs.bytes
     default: 50
     }
   }
@@ -68,7 +68,8 @@ extension InitializeShareGroupStateRequest: StateMessage {
     topics = Self.rows(items) { place, partition in
       var row = PartitionData()
       row.partition = partition
-      guard case .initialize(let stateEpoch, let start) = items[place].action else { return row }
+      guard case .initialize(let stateEpoch, let start, let epochs) = items[place].action else { return row }
+      epochs.write(into: &row.unknownTags)
       row.stateEpoch = stateEpoch
       row.startOffset = start.rawValue
       return row
@@ -83,7 +84,8 @@ extension InitializeShareGroupStateRequest: StateMessage {
   var items: [StateRequest] {
     topics.flatMap { topic in
       topic.partitions.map {
-        let action = StateRequest.Action.initialize(stateEpoch: $0.stateEpoch, start: Offset($0.startOffset))
+        let action = StateRequest.Action.initialize(
+          stateEpoch: $0.stateEpoch, start: Offset($0.startOffset), epochs: KnownEpochs(in: $0.unknownTags))
         return StateRequest(groupId, topic.topicId, $0.partition, action)
       }
     }
