@@ -392,6 +392,7 @@ let host: [Target] = part(
     .target(name: "CRE2", linkerSettings: [.linkedLibrary("re2")]),
     .target(name: "CCRC32C"),
     .target(name: "CLinuxFiles"),
+    .target(name: "CProcesses"),
   ])
 
 /// The executables. `simulate` is not shipped.
@@ -401,7 +402,7 @@ let programs: [Target] = part(
     .executableTarget(
       name: "streamsocial",
       dependencies: [
-        "BrokerProcess", "WebClient", "CRelease", "Eraser", "Erasure", "ClusterQueries",
+        "BrokerProcess", "WebClient", "CRelease", "CProcesses", "Eraser", "Erasure", "ClusterQueries",
         "ClusterConnection", "PostgresResults", "Results",
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
         "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",

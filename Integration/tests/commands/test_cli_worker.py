@@ -48,11 +48,13 @@ def running(cluster: Cluster, line: str, output: pathlib.Path) -> Iterator[None]
 @pytest.mark.embedded_only
 def test_the_guide_can_be_pasted(cluster: Cluster, tmp_path: pathlib.Path) -> None:
     def paste(block: str) -> str:
-        ended = subprocess.run(["sh", "-ec", block], env=shell(cluster), capture_output=True, text=True, timeout=120)
+        ended = subprocess.run(
+            ["sh", "-ec", block], cwd=tmp_path, env=shell(cluster), capture_output=True, text=True, timeout=120)
         assert ended.returncode == 0, ended.stderr
         return ended.stdout
 
-    create, work, send, read = (block for block in blocks("guides/queues.md", "[a-z]*") if "streamsocial " in block)
+    commands = [block for block in blocks("guides/queues.md", "[a-z]*") if "streamsocial " in block]
+    create, work, send, read, redrive = commands
     said = tmp_path / "said"
     paste(create)
     with running(cluster, work, said), running(cluster, work, said):
@@ -61,6 +63,10 @@ def test_the_guide_can_be_pasted(cluster: Cluster, tmp_path: pathlib.Path) -> No
         assert [paste(read)] == blocks("guides/queues.md", "text")
         mails = {"sent to ada@example.org", "sent to bob@example.org"}
         until(lambda: mails <= set(said.read_text().splitlines()), 120, "the mails are sent")
+    paste(redrive)
+    records = [json.loads(line) for line in paste("streamsocial consume mails -e").splitlines()]
+    original, again = (record for record in records if record["value"] == "nobody")
+    assert again["key"] == original["key"] == "order-2" and original["headers"][0] in again["headers"]
 
 
 def test_a_new_group_gets_old_records_and_locks_only_those_that_it_prints(cluster: Cluster, topic: str) -> None:
@@ -88,9 +94,9 @@ def test_a_command_gets_its_record_again_after_a_failure(cluster: Cluster, topic
     missing = consume(cluster, topic, "--exec", "no-such-program")
     assert missing.code == 1 and "cannot run the command" in missing.error
     show = 'echo "$RECORD_TOPIC $RECORD_PARTITION $RECORD_OFFSET $RECORD_KEY $RECORD_DELIVERY_COUNT $(cat)"'
-    ended = consume(cluster, topic, "-n", 2, "--exec", f'{show}; [ "$RECORD_DELIVERY_COUNT" = 3 ]')
-    assert ended.text.splitlines() == [f"{topic} 0 0 ada {count} hello" for count in (2, 3)]
-    assert "attempt 2: exit code 1; releasing it" in ended.error and "attempt 3" not in ended.error
+    ended = consume(cluster, topic, "-n", 2, "--exec", f'{show}; [ "$RECORD_DELIVERY_COUNT" = 2 ]')
+    assert ended.text.splitlines() == [f"{topic} 0 0 ada {count} hello" for count in (1, 2)]
+    assert "attempt 1: exit code 1; releasing it" in ended.error and "attempt 2" not in ended.error
 
 
 @pytest.mark.long
@@ -119,6 +125,8 @@ def test_a_lock_lasts_until_ctrl_c(cluster: Cluster, tmp_path: pathlib.Path) -> 
         ("--share-group g -o 5", "must be start or end"),
         ("--share-group g --exec true --values", "prints no records"),
         ("--exec true", "needs --share-group"),
+        ("--share-group g --job-timeout 1", "needs --exec"),
+        ("--grace-period 1", "needs --share-group"),
     ],
 )
 def test_options_that_do_not_fit_are_refused(words: str, reason: str, tmp_path: pathlib.Path) -> None:

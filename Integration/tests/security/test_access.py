@@ -160,6 +160,19 @@ def test_a_worker_is_told_which_right_it_lacks(guarded, prepared, operation):
     assert ended.code != 0 and 'a worker needs Read on the group "mailers"' in ended.error
 
 
+@pytest.mark.embedded_only
+def test_a_worker_without_describe_configs_follows_the_offset_reset_of_its_group(guarded, prepared):
+    guarded.command("groups", "config", "mailers", "share.auto.offset.reset=latest", "-b", guarded.bootstrap)
+    denial = matrix.entry(matrix.GROUP, "mailers", matrix.DESCRIBE_CONFIGS, matrix.OPERATOR) | {"permission_type": 2}
+    with guarded.connect(guarded.coordinator("mailers")) as connection:
+        assert ask(connection, "CreateAcls", 3, {"creations": [denial]})["results"][0]["error_code"] == 0
+        wanted = {"resource_type_filter": 1, "resource_name_filter": "mailers", "pattern_type_filter": 1,
+                  "principal_filter": None, "host_filter": None, "operation": 1, "permission_type": 2}
+        until(lambda: ask(connection, "DescribeAcls", 3, wanted)["resources"], 30, "the denial has arrived")
+    ended = run(PROGRAM, "consume", matrix.SEEN, "--share-group", "mailers", "-o", "start", "-b", guarded.bootstrap)
+    assert ended.code != 0 and "has share.auto.offset.reset=latest" in ended.error
+
+
 def test_a_page_of_topics_names_no_hidden_one(guarded, prepared):
     """Hidden topics neither fill a page nor appear as the start of the next one."""
     hidden = {"name": "unseen", "num_partitions": 1, "replication_factor": 1, "configs": [], "assignments": []}

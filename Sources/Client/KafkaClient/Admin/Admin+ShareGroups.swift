@@ -15,13 +15,7 @@ extension BrokerConnection {
   package func sharePositions(
     of groups: [String], timeout: Duration
   ) async throws(BrokerError) -> [String: Result<[SharePosition], BrokerError>] {
-    var request = DescribeShareGroupOffsetsRequest()
-    request.groups = groups.map { name in
-      var group = DescribeShareGroupOffsetsRequest.DescribeShareGroupOffsetsRequestGroup()
-      group.groupId = name
-      group.topics = nil
-      return group
-    }
+    let request = DescribeShareGroupOffsetsRequest(allTopicsOf: groups)
     var result: [String: Result<[SharePosition], BrokerError>] = [:]
     for group in try await send(request, timeout: timeout).groups {
       result[group.groupId] = Result { () throws(BrokerError) in try group.positions() }
@@ -30,8 +24,20 @@ extension BrokerConnection {
   }
 }
 
+extension DescribeShareGroupOffsetsRequest {
+  init(allTopicsOf names: [String]) {
+    self.init()
+    groups = names.map { name in
+      var group = DescribeShareGroupOffsetsRequestGroup()
+      group.groupId = name
+      group.topics = nil
+      return group
+    }
+  }
+}
+
 extension DescribeShareGroupOffsetsResponse.DescribeShareGroupOffsetsResponseGroup {
-  fileprivate func positions() throws(BrokerError) -> [SharePosition] {
+  func positions() throws(BrokerError) -> [SharePosition] {
     try BrokerError.check(errorCode, errorMessage)
     var result: [SharePosition] = []
     for topic in topics {
@@ -97,10 +103,14 @@ extension Admin {
 
   /// Sets the starts of a share group without members, and creates the group if necessary. All records from there on
   /// are delivered, also those that were finished.
+  ///
+  /// - Parameter onlyMissing: see `ShareExtension.onlyMissingOffsets`.
   package func setStarts(
-    ofShareGroup group: String, _ starts: [(partition: TopicPartition, offset: Int64)], timeout: Duration
+    ofShareGroup group: String, _ starts: [(partition: TopicPartition, offset: Int64)], onlyMissing: Bool = false,
+    timeout: Duration
   ) async throws(BrokerError) {
     var request = AlterShareGroupOffsetsRequest()
+    if onlyMissing { ShareExtension.onlyMissingOffsets.set(in: &request.unknownTags) }
     request.groupId = group
     request.topics = Self.byTopic(starts, { $0.partition }).map { name, rows in
       var topic = AlterShareGroupOffsetsRequest.AlterShareGroupOffsetsRequestTopic()

@@ -30,12 +30,12 @@ public actor ShareConsumer {
   /// Joins the group, and creates it if it is new.
   ///
   /// - Parameters:
-  ///   - start: where the group begins in a topic that it has never read. If the group has other members then, or its
-  ///     own `share.auto.offset.reset`, that setting decides. Its default is `latest`.
+  ///   - start: where the group begins in a topic that it has never read. By default, the group's
+  ///     `share.auto.offset.reset` decides, or else it is `earliest`. Throws if the group cannot start as requested.
   ///   - timeout: how long to wait for the topics, their leaders and the group's coordinator.
   ///   - onTrouble: receives errors after which the worker continues by itself, for example if a leader has died.
   public static func join(
-    _ group: String, topics: [String], bootstrapServers: String, from start: Consumer.Start = .earliest,
+    _ group: String, topics: [String], bootstrapServers: String, from start: Consumer.Start? = nil,
     clientID: String = "streamsocial-worker", timeout: Duration = .seconds(30),
     security: ClientSecurity = .ofThisProcess, onTrouble: @escaping @Sendable (BrokerError) -> Void = { _ in }
   ) async throws(BrokerError) -> ShareConsumer {
@@ -96,6 +96,14 @@ public actor ShareConsumer {
       }
     }
     if let failure { throw failure }
+  }
+
+  /// Releases records that the worker failed to process through no fault of theirs. Our brokers do not count this
+  /// delivery attempt. If the request fails, the end of the session releases the records.
+  package nonisolated func refund(_ records: [LockedRecord]) async {
+    for held in Dictionary(grouping: records, by: { ObjectIdentifier($0.session) }).values {
+      _ = await held[0].session.acknowledge(held, as: .release, isRefund: true)
+    }
   }
 
   /// Runs `work`, and renews the records' locks until it ends. A renewal that fails goes to `onTrouble`.

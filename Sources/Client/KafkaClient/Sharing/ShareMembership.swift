@@ -44,7 +44,7 @@ actor ShareMembership {
 
   /// Gives the group a start in the topics that are new to it, and sends the first heartbeat.
   func join(
-    from start: Consumer.Start, by deadline: ContinuousClock.Instant
+    from start: Consumer.Start?, by deadline: ContinuousClock.Instant
   ) async throws(BrokerError) -> [String: ShareBeginning] {
     let state = try await clusterState()
     var beginnings: [String: ShareBeginning] = [:]
@@ -113,9 +113,11 @@ actor ShareMembership {
     assigned = Set(rows.flatMap { row in row.partitions.map { TopicIDPartition(row.topicId, PartitionID($0)) } })
   }
 
-  /// Read on the group allows all that a worker asks of it.
+  /// Names the missing ACL, unless `ShareStarts` already has.
   private func explained(_ error: BrokerError) -> BrokerError {
-    guard case .refused(.groupAuthorizationFailed, _) = error else { return error }
+    guard case .refused(.groupAuthorizationFailed, let message) = error, !message.contains(ShareStarts.setting) else {
+      return error
+    }
     return .refused(
       code: .groupAuthorizationFailed, message: "a worker needs Read on the group \(group.debugDescription)")
   }

@@ -39,7 +39,9 @@ actor ShareSession {
   }
 
   /// Returns the errors of the partitions whose acknowledgements were not confirmed.
-  func acknowledge(_ records: [LockedRecord], as verdict: Acknowledgement) async -> [TopicIDPartition: BrokerError] {
+  func acknowledge(_ records: [LockedRecord], as verdict: Acknowledgement, isRefund: Bool = false) async
+    -> [TopicIDPartition: BrokerError]
+  {
     let batches: Batches = Dictionary(grouping: records, by: \.partition).mapValues { records in
       Set(records.map(\.record.offset)).sorted().reduce(into: []) { batches, offset in
         if batches.last?.lastOffset == offset - 1 {
@@ -49,7 +51,7 @@ actor ShareSession {
         }
       }
     }
-    return await inTurn { await self.tell(batches, isRenewal: verdict == .renew) }
+    return await inTurn { await self.tell(batches, isRenewal: verdict == .renew, isRefund: isRefund) }
   }
 
   /// Ends the session for good.
@@ -146,12 +148,15 @@ actor ShareSession {
     return request
   }
 
-  private func tell(_ batches: Batches, isRenewal: Bool = false) async -> [TopicIDPartition: BrokerError] {
+  private func tell(_ batches: Batches, isRenewal: Bool = false, isRefund: Bool = false) async -> [TopicIDPartition:
+    BrokerError]
+  {
     var request = ShareAcknowledgeRequest()
     request.groupId = membership.group
     request.memberId = membership.memberID
     request.shareSessionEpoch = epoch
     request.isRenewAck = isRenewal
+    if isRefund { ShareExtension.refundAttempts.set(in: &request.unknownTags) }
     request.topics = Dictionary(grouping: batches, by: \.key.topic).map { id, partitions in
       var topic = ShareAcknowledgeRequest.AcknowledgeTopic()
       topic.topicId = id

@@ -1,60 +1,96 @@
 import Primitives
+import Wire
 
-/// How a share group came to its place in a topic.
+/// Where a share group's start offsets in a topic come from.
 package enum ShareBeginning: Sendable, Equatable {
-  /// It had one already.
+  /// The group already had some.
   case continued
-  /// The worker has stored the start that it was asked for.
-  case stored
+  /// The worker chose them.
+  case requested
   /// The group's own `share.auto.offset.reset` decides, which has this value.
   case bySetting(String)
-  /// The group has members, so nobody can store a start. It begins with new records.
-  case besideMembers
 }
 
-/// Stores where a share group begins in a topic. The brokers' default would skip all records that are there already.
-/// Unlike a change of the group's settings, this needs only the rights of a worker.
+/// Stores a share group's start offsets before a worker joins, because the brokers' default skips existing records.
+/// Unlike a change of the group's configuration, this needs only a worker's ACLs.
 struct ShareStarts {
   let group: String
   let coordinator: BrokerConnection
 
   private var admin: Admin { Admin(coordinator) }
   private var timeout: Duration { ShareMembership.patience }
+  static let setting = "share.auto.offset.reset"
 
-  func begin(_ topic: String, at start: Consumer.Start) async throws(BrokerError) -> ShareBeginning {
-    if try await hasStart(in: topic) { return .continued }
-    if let own = try await ownSetting() { return .bySetting(own) }
-    let partitions = try await admin.topics(named: [topic], timeout: timeout).flatMap(\.partitions)
+  /// Throws if the topic is new to the group, and the group cannot start at `requested`.
+  ///
+  /// - Parameter requested: nil follows the group's setting, and otherwise means `earliest`.
+  func begin(_ topic: String, at requested: Consumer.Start?) async throws(BrokerError) -> ShareBeginning {
+    let (started, reported) = try await describe(topic)
+    // Only a coordinator that reports the setting can add start offsets safely while others are in use.
+    if !started.isEmpty, reported == nil || reported?.value != nil { return .continued }
+    var configured = reported?.value
+    if reported == nil { configured = try await readSetting(for: topic) }
+    if let configured {
+      guard let requested, requested.rawValue != configured.lowercased() else { return .bySetting(configured) }
+      throw .refused(
+        code: .invalidConfig,
+        message: "share group \(group) has \(Self.setting)=\(configured), so it cannot start at the \(requested) "
+          + "offset of \(topic). Request no start offset, or change the setting with `streamsocial groups config`")
+    }
+    let missing = try await admin.topics(named: [topic], timeout: timeout).flatMap(\.partitions)
+      .map { TopicPartition(topic, PartitionID($0.id)) }.filter { !started.contains($0) }
+    if !missing.isEmpty { try await store(requested ?? .earliest, in: missing, of: topic) }
+    return started.isEmpty ? .requested : .continued
+  }
+
+  private func store(_ start: Consumer.Start, in partitions: [TopicPartition], of topic: String)
+    async throws(BrokerError)
+  {
     let offsets = try await admin.offsets(
-      of: partitions.map { TopicPartition(topic, PartitionID($0.id)) }, at: start == .earliest ? .earliest : .latest,
-      timeout: timeout)
+      of: partitions, at: start == .earliest ? .earliest : .latest, timeout: timeout)
     guard offsets.count == partitions.count else {
       throw .refused(code: .leaderNotAvailable, message: "a leader of \(topic) does not answer")
     }
-    do { try await admin.setStarts(ofShareGroup: group, offsets.map { ($0.key, $0.value) }, timeout: timeout) } catch {
+    do {
+      try await admin.setStarts(
+        ofShareGroup: group, offsets.map { ($0.key, $0.value) }, onlyMissing: true, timeout: timeout)
+    } catch {
       guard case .refused(.nonEmptyGroup, _) = error else { throw error }
-      // Another worker may have been a moment faster.
-      return try await hasStart(in: topic) ? .continued : .besideMembers
-    }
-    return .stored
-  }
-
-  private func hasStart(in topic: String) async throws(BrokerError) -> Bool {
-    switch try await coordinator.sharePositions(of: [group], timeout: timeout)[group] {
-    case .success(let positions): return positions.contains { $0.partition.topic == topic && $0.start != nil }
-    case .failure(.refused(.groupIdNotFound, _)), nil: return false
-    case .failure(let error): throw error
+      // The brokers' default is `latest`, and another worker may have just stored the offsets.
+      guard start == .earliest, try await describe(topic).started.isEmpty else { return }
+      throw .refused(
+        code: .nonEmptyGroup,
+        message: "share group \(group) would skip the existing records of \(topic), because this cluster cannot set "
+          + "start offsets while a group has members. Set \(Self.setting)=earliest with `streamsocial groups config`")
     }
   }
 
-  /// Nil also if this user may not read the group's settings.
-  private func ownSetting() async throws(BrokerError) -> String? {
+  /// The partitions that have a start offset. Apache Kafka and release 0.5 do not report the setting.
+  private func describe(
+    _ topic: String
+  ) async throws(BrokerError) -> (started: Set<TopicPartition>, setting: ShareOffsetReset?) {
+    var request = DescribeShareGroupOffsetsRequest(allTopicsOf: [group])
+    ShareExtension.includeOffsetReset.set(in: &request.unknownTags)
+    guard let row = try await coordinator.send(request, timeout: timeout).groups.first,
+      row.errorCode != ErrorCode.groupIdNotFound.rawValue
+    else { return ([], nil) }
+    let started = try row.positions().filter { $0.partition.topic == topic && $0.start != nil }
+    let settings: [ShareOffsetReset] = row.unknownTags[ShareOffsetReset.tag]
+    return (Set(started.map(\.partition)), settings.first)
+  }
+
+  /// Nil if the group does not set it.
+  private func readSetting(for topic: String) async throws(BrokerError) -> String? {
     do {
       let settings = try await admin.settings(ofGroup: group, timeout: timeout)
-      return settings.first { $0.name == "share.auto.offset.reset" && $0.inheritedFrom == nil }?.value
+      return settings.first { $0.name == Self.setting && $0.inheritedFrom == nil }?.value
     } catch {
       guard case .refused(.groupAuthorizationFailed, _) = error else { throw error }
-      return nil
+      throw .refused(
+        code: .groupAuthorizationFailed,
+        message: "a worker needs Read on the group \(group.debugDescription). To start in \(topic) on Apache Kafka or "
+          + "StreamSocial 0.5, it also needs DescribeConfigs to read \(Self.setting), or a start offset from "
+          + "`streamsocial groups seek --share`")
     }
   }
 }

@@ -32,6 +32,8 @@ public final class ChildProcess: Sendable {
     public var isDetached: Bool
     /// Whether other processes go first when processors are short.
     var givesWay = false
+    /// An open file to use as standard input instead of `/dev/null`.
+    package var inputFile: Int32?
 
     public init(
       _ executable: String, _ arguments: [String], environment: [(name: String, value: String)] = [],
@@ -85,19 +87,6 @@ public final class ChildProcess: Sendable {
     state.withLock { $0.exit == nil && kill(processID, signal) == 0 }
   }
 
-  /// Sends a signal to the process and its children, unless it has already ended.
-  public func sendToGroup(_ signal: Int32) { state.withLock { if $0.exit == nil { kill(-processID, signal) } } }
-
-  /// Writes these bytes to its standard input and closes it, without waiting. The caller must ignore SIGPIPE.
-  public func finishInput(with bytes: [UInt8]) {
-    let input = state.withLock { exchange(&$0.input, with: -1) }
-    guard input >= 0 else { return }
-    WorkerThread.start {
-      Terminal.write(bytes, to: input)
-      close(input)
-    }
-  }
-
   /// Closes its standard input, as also happens when we end. This tells the process that its supervisor is gone.
   public func closeInput() {
     state.withLock { state in
@@ -140,6 +129,8 @@ public final class ChildProcess: Sendable {
     defer { posix_spawn_file_actions_destroy(&actions) }
     if command.hasInputPipe {
       posix_spawn_file_actions_adddup2(&actions, input[0], 0)
+    } else if let file = command.inputFile {
+      posix_spawn_file_actions_adddup2(&actions, file, 0)
     } else {
       posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
     }

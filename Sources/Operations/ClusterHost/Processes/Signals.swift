@@ -28,7 +28,9 @@ public enum Signals {
   /// connections fail and no longer kill the process. Use it only once in a process.
   ///
   /// In a process that `ManagedProcess` started, `handler` is also called when the supervisor has ended.
-  public static func onTermination(_ handler: @escaping @Sendable () -> Void) {
+  public static func onTermination(
+    _ handler: @escaping @Sendable () -> Void, beforeForcedExit: @escaping @Sendable () -> Void = {}
+  ) {
     if LogRotation.file != nil { onEndOfInput(handler) }
     var ends: [Int32] = [-1, -1]
     guard signalPipe < 0, pipe(&ends) == 0 else { return }
@@ -43,12 +45,17 @@ public enum Signals {
         if size < 0, errno == EINTR { continue }
         guard size == 1 else { return }
         count += 1
-        if count >= 3 { _exit(128 + Int32(which)) }
+        if count >= 3 {
+          beforeForcedExit()
+          _exit(128 + Int32(which))
+        }
         handler()
       }
     }
     signal(SIGPIPE, SIG_IGN)
-    for which in [SIGTERM, SIGINT, SIGHUP] {
+    // `nohup` starts a process with SIGHUP ignored.
+    let ignoresHangUp = unsafeBitCast(signal(SIGHUP, SIG_IGN), to: Int.self) == unsafeBitCast(SIG_IGN, to: Int.self)
+    for which in [SIGTERM, SIGINT] + (ignoresHangUp ? [] : [SIGHUP]) {
       signal(which) { which in
         // A signal handler may do very little, so it only writes one byte.
         var byte = UInt8(truncatingIfNeeded: which)

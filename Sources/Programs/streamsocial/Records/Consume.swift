@@ -28,6 +28,10 @@ enum Consume {
     "share-group", "GROUP", help: "Be a worker of this share group, and accept each record when it is printed")
   static let exec = Option.text(
     "exec", "COMMAND", help: "With --share-group: run this shell command for each record instead of printing it")
+  static let jobTimeout = Option.seconds(
+    "job-timeout", default: 0, help: "With --exec: stop a command after this time, and release its record; 0 is no limit")
+  static let gracePeriod = Option.seconds(
+    "grace-period", default: 5, help: "With --share-group: how long the current job may take after SIGTERM or Ctrl-C")
   /// Kafka's own name for `--offset start`.
   static let fromBeginning = Option.flag("from-beginning", help: "").hidden()
 
@@ -40,18 +44,21 @@ enum Consume {
       value_base64. Ctrl-C ends it. For a backup, use `topics save`.
 
       With --share-group, any number of workers share the records, and JSON has their delivery_count. A new group begins
-      with the oldest record, unless you give --offset end. Its share.isolation.level decides about transactions.
+      with the oldest record, unless you give --offset end or it sets share.auto.offset.reset. Its share.isolation.level
+      decides about transactions. A record that is printed into a pipe is accepted when the reader has read it.
+
       --exec gives its command the value as standard input, and RECORD_TOPIC, RECORD_PARTITION, RECORD_OFFSET,
       RECORD_KEY (if it is text), RECORD_KEY_BASE64 and RECORD_DELIVERY_COUNT. The record stays locked while it runs.
       Exit code 0 accepts the record, \(JobCommand.rejectingCode) rejects it, and any other releases it for another attempt. 126 and 127 (the
-      shell cannot run a program) also stop the worker. Ctrl-C ends the command, and releases its record.
+      shell cannot run a program) stop the worker, and so does a closed output. After SIGTERM or Ctrl-C, the worker
+      takes no new record. A command that outlasts --grace-period is terminated, and its record is released.
 
       \(RecordFormat.help)
       """,
     positionals: [Topics.name],
     options: [
       offset.spec, format.spec, keyDelimiter.spec, values.spec, partitions.spec, number.spec, exitAtEnd.spec,
-      group.spec, shareGroup.spec, exec.spec, fromBeginning.spec,
+      group.spec, shareGroup.spec, exec.spec, jobTimeout.spec, gracePeriod.spec, fromBeginning.spec,
     ] + SharedOptions.connection,
     examples: [
       Example("streamsocial consume posts", "new records, as they arrive"),
@@ -64,6 +71,12 @@ enum Consume {
     ]
   ) { arguments in
     var printer = try Printer(arguments)
+    if arguments.has(jobTimeout), !arguments.has(exec) {
+      throw UsageError("--job-timeout needs --exec", path: arguments.path)
+    }
+    if arguments.has(gracePeriod), !arguments.has(shareGroup) {
+      throw UsageError("--grace-period needs --share-group", path: arguments.path)
+    }
     if arguments.has(shareGroup) {
       try await ShareLoop(arguments, printer).run()
       return .success

@@ -1,25 +1,28 @@
+import CProcesses
 import ClusterHost
 import CommandLineTool
 import KafkaClient
 import Synchronization
 
 /// `consume --share-group`: a worker that prints records or runs a command for each, until it has handled enough or the
-/// user interrupts. Then it releases what it holds, and leaves the group.
+/// user interrupts. Then it finishes the current job, and leaves the group.
 struct ShareLoop: Sendable {
   private let arguments: Arguments
-  private let start: Consumer.Start
+  private let start: Consumer.Start?
+  private let shutdown: Shutdown
   private let printer: Consume.Printer
   private var topic: String { arguments.positionals[0] }
   private var group: String { arguments[Consume.shareGroup] }
 
-  /// How many records it locks at once if it only prints them.
+  /// How many records it acquires at once if it prints to a file or a terminal.
   private static let printedTogether = 100
 
   init(_ arguments: Arguments, _ printer: Consume.Printer) throws {
     self.arguments = arguments
     self.printer = printer
     let range = try Consume.range(arguments)
-    start = range == OffsetRange(from: .end) ? .latest : .earliest
+    start = range.map { $0 == OffsetRange(from: .end) ? .latest : .earliest }
+    shutdown = Shutdown(gracePeriod: .seconds(arguments[Consume.gracePeriod]))
     let hasFormat = arguments.has(Consume.format) || arguments.has(Consume.keyDelimiter) || arguments[Consume.values]
     let refusals = [
       (arguments.has(Consume.group), "give either --group or --share-group, not both"),
@@ -46,14 +49,31 @@ struct ShareLoop: Sendable {
   func run() async throws {
     // Fails if the topic does not exist, and suggests another name.
     _ = try await SharedOptions.reader(arguments)
+    become_subreaper()
+    let processes = Descendants()
     let work = Task {
       let worker = try await join()
       let result = await outcome(of: worker)
       await worker.finish()
+      if arguments.has(Consume.exec) { await stop(processes) }
       try result.get()
     }
-    Signals.onTermination { work.cancel() }
+    Signals.onTermination {
+      shutdown.begin()
+      work.cancel()
+    } beforeForcedExit: {
+      processes.killAll()
+    }
     do { try await work.value } catch BrokerError.cancelled {}
+  }
+
+  /// Background processes of successful jobs get the rest of the grace period.
+  private func stop(_ processes: Descendants) async {
+    shutdown.begin()
+    await WorkerThread.run {
+      pollUntil { processes.isEmpty || shutdown.isOverdue }
+      processes.terminate()
+    }
   }
 
   private func join() async throws -> ShareConsumer {
@@ -65,10 +85,9 @@ struct ShareLoop: Sendable {
     let place =
       switch worker.beginnings[topic] ?? .continued {
       case .continued: "continues where it stopped in \(topic)"
-      case .stored where start == .latest: "is new to \(topic), and skips its existing records"
-      case .stored: "is new to \(topic), and begins with its oldest record (--offset end would skip existing ones)"
+      case .requested where start == .latest: "is new to \(topic), and skips its existing records"
+      case .requested: "is new to \(topic), and begins with its oldest record (--offset end would skip existing ones)"
       case .bySetting(let value): "is new to \(topic), and begins as its share.auto.offset.reset says: \(value)"
-      case .besideMembers: "is new to \(topic), and skips its existing records, because it has other workers already"
       }
     Terminal.printError("Share group \(group) \(place). Waiting for records; Ctrl-C ends it.")
     return worker
@@ -85,41 +104,64 @@ struct ShareLoop: Sendable {
 
   private func printRecords(_ worker: ShareConsumer) async throws {
     var printer = printer
-    while printer.left > 0 {
-      let records = try await worker.take(atMost: min(printer.left, Self.printedTogether))
-      guard !records.isEmpty else { return }
+    // A pipe's reader may buffer all that it can read, and then exit after one record.
+    let limit = WorkerOutput.standard.isPipe ? 1 : Self.printedTogether
+    while printer.left > 0, !shutdown.hasBegun, !WorkerOutput.standard.hasLostReader {
+      let records = try await take(atMost: min(printer.left, limit), worker)
+      guard !records.isEmpty else { continue }
       let text = printer.text(of: records.map(Self.fields))
-      guard try await worker.renewing(records, during: { try await Self.write(text) }) else { return }
+      let isDelivered = try await process(records, worker) { try WorkerOutput.deliver(text, shutdown) }
+      guard isDelivered else { return await worker.refund(records) }
       await acknowledge(records, as: .accept, worker)
     }
   }
 
-  /// False if the output's reader has gone, or the user has interrupted a write that waits for it.
-  private static func write(_ text: [UInt8]) async throws -> Bool {
-    let (results, tell) = AsyncStream.makeStream(of: Result<Bool, any Error>.self)
-    WorkerThread.start { tell.yield(Result { try Consume.Printer.write(text) }) }
-    for await result in results { return try result.get() }
-    return false
+  private func runCommands(_ worker: ShareConsumer) async throws {
+    let seconds = arguments[Consume.jobTimeout]
+    let command = JobCommand(
+      text: arguments[Consume.exec], timeout: seconds > 0 ? .seconds(seconds) : nil, shutdown: shutdown)
+    var left = arguments[Consume.number]
+    while left > 0, !shutdown.hasBegun {
+      if let closed = WorkerOutput.all.first(where: \.hasLostReader) {
+        throw JobCommand.stop(because: "\(closed.name) is closed")
+      }
+      guard let job = try await take(atMost: 1, worker).first else { continue }
+      left -= 1
+      let attempt =
+        "streamsocial: \(job.record.topicPartition) offset \(job.record.offset), attempt \(job.deliveryCount)"
+      let outcome = try await process([job], worker) { try command.run(job) }
+      switch outcome {
+      case .succeeded: await acknowledge([job], as: .accept, worker)
+      case .rejected:
+        Terminal.printError("\(attempt): exit code \(JobCommand.rejectingCode); rejecting it")
+        await acknowledge([job], as: .reject, worker)
+      case .failed(let reason):
+        Terminal.printError("\(attempt): \(reason); releasing it for a retry, unless this was its last attempt")
+        await acknowledge([job], as: .release, worker)
+      case .interrupted:
+        Terminal.printError("\(attempt): did not succeed within --grace-period; releasing it")
+        await worker.refund([job])
+      }
+    }
   }
 
-  private func runCommands(_ worker: ShareConsumer) async throws {
-    let command = JobCommand(text: arguments[Consume.exec])
-    for _ in 0..<arguments[Consume.number] {
-      guard let job = try await worker.next(), !Task.isCancelled else { return }
-      let end = try await worker.renewing([job]) { try await command.run(job) }
-      guard let end else { return }
-      let verdict = JobCommand.verdict(after: end)
-      if verdict != .accept {
-        Terminal.printError(
-          "streamsocial: \(job.record.topicPartition) offset \(job.record.offset), attempt \(job.deliveryCount): "
-            + "\(end); \(verdict == .reject ? "rejecting" : "releasing") it")
-      }
-      await acknowledge([job], as: verdict, worker)
-      guard !JobCommand.couldNotRun(end) else {
-        throw ClusterError(
-          .environment, "the shell cannot run the command of --exec. Stopping, so that no other record loses an attempt"
-        )
-      }
+  /// Returns no records during a shutdown, or after a second, so that an idle worker notices a closed output.
+  private func take(atMost limit: Int, _ worker: ShareConsumer) async throws -> [LockedRecord] {
+    let records = try await worker.take(atMost: limit, timeout: .seconds(1))
+    guard shutdown.hasBegun else { return records }
+    await worker.refund(records)
+    return []
+  }
+
+  /// Runs blocking work, and renews the records' locks meanwhile. An error is the worker's fault, not theirs.
+  private func process<Value: Sendable>(
+    _ records: [LockedRecord], _ worker: ShareConsumer, _ work: @escaping @Sendable () throws -> Value
+  ) async throws -> Value {
+    do {
+      return try await worker.renewing(records) { try await WorkerThread.run(work) }
+    } catch {
+      await worker.refund(records)
+      throw error
     }
   }
 

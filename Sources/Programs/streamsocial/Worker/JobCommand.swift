@@ -1,0 +1,82 @@
+import CProcesses
+import ClusterHost
+import CommandLineTool
+import KafkaClient
+import Libc
+import Primitives
+
+/// The shell command of `consume --exec`, which runs once for each record.
+struct JobCommand: Sendable {
+  enum Outcome: Sendable {
+    case succeeded
+    case rejected
+    case failed(reason: String)
+    /// The worker's shutdown ended the command.
+    case interrupted
+  }
+
+  let text: String
+  let timeout: Duration?
+  let shutdown: Shutdown
+
+  /// `EX_DATAERR` of sysexits.h: the input is wrong.
+  static let rejectingCode: Int32 = 65
+  /// The system limits the size of a variable.
+  private static let longestKeyBytes = 64 << 10
+
+  /// Blocks until the command has ended. Throws if the worker's environment has failed, so that any job would fail.
+  func run(_ job: LockedRecord) throws(ClusterError) -> Outcome {
+    var processes = Descendants()
+    let child = try start(job)
+    processes.processGroup = child.processID
+    let isInTime = pollUntil(timeout: timeout) {
+      _ = reap_children(child.processID)
+      return child.exit != nil || shutdown.isOverdue
+    }
+    // An exit code after our SIGTERM would not show whether the job was done.
+    let end = child.exit
+    if end == .code(0) { return .succeeded }
+    // Nothing of this attempt may run beside the next one.
+    processes.terminate()
+    if let failure = WorkerOutput.all.compactMap(\.failure).first { throw Self.stop(because: failure) }
+    guard let end else { return isInTime ? .interrupted : .failed(reason: "exceeded --job-timeout") }
+    switch end {
+    case .code(Self.rejectingCode): return .rejected
+    case .code(126), .code(127): throw Self.stop(because: "the shell cannot run the command of --exec (\(end))")
+    // A service manager may signal the command together with the worker.
+    default: return shutdown.hasBegun ? .interrupted : .failed(reason: "\(end)")
+    }
+  }
+
+  static func stop(because reason: String) -> ClusterError {
+    ClusterError(.environment, "\(reason). Stopping, so that no record uses up its delivery attempts")
+  }
+
+  /// The input is a file, because a pipe would end early, and without an error, if the worker died.
+  private func start(_ job: LockedRecord) throws(ClusterError) -> ChildProcess {
+    let input = open_anonymous_file()
+    defer { if input >= 0 { close(input) } }
+    guard input >= 0, Terminal.write(job.record.value ?? [], to: input), lseek(input, 0, SEEK_SET) == 0 else {
+      throw Self.stop(because: "cannot store the command's input: \(errorText())")
+    }
+    var command = ChildProcess.Command(
+      "/bin/sh", ["-c", text], environment: Self.environment(of: job), outputFile: nil)
+    command.inputFile = input
+    return try ChildProcess(command)
+  }
+
+  private static func environment(of job: LockedRecord) -> [(name: String, value: String)] {
+    let record = job.record
+    var key = record.key ?? []
+    if key.count > longestKeyBytes {
+      Terminal.printError("warning: the key of \(record.topicPartition) offset \(record.offset) is too long to pass on")
+      key = []
+    }
+    let keyText = key.contains(0) ? nil : String(validating: key, as: UTF8.self)
+    return [
+      ("RECORD_TOPIC", record.topic), ("RECORD_PARTITION", "\(record.partition)"),
+      ("RECORD_OFFSET", "\(record.offset)"), ("RECORD_KEY", keyText ?? ""), ("RECORD_KEY_BASE64", Base64.text(key)),
+      ("RECORD_DELIVERY_COUNT", "\(job.deliveryCount)"),
+    ]
+  }
+}
