@@ -205,6 +205,25 @@ def test_a_record_does_not_loop_through_dead_letter_topics(queue, groups, copies
     assert [len(queue.cli("consume", topic, "-e").splitlines()) for topic in topics] == [1] * groups
 
 
+def test_the_alert_about_a_dropped_job_survives_a_restart_until_it_is_acknowledged(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1, properties=PROPERTIES)
+    queue = Queue(cluster, tmp_path)
+    queue.send("exit 65", "exit 1")
+    ok(*queue.command("--exec", "sh", "-n", 6))
+
+    def alerting():
+        status = cluster.status()
+        return any("has given up 1 record" in alert["summary"] for alert in status["alerts"]) and status["share_groups"]
+
+    (before,) = until(alerting, 60, "the alert fires")
+    cluster.kill(1)
+    cluster.make_whole()
+    (after,) = until(alerting, 60, "the alert fires again")
+    assert (before["rejected"], after["rejected"]) == (1, 0) and after["counted_since"] > before["counted_since"]
+    queue.cli("losses", "--acknowledge")
+    assert not alerting()
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("seed", [1, *(pytest.param(seed, marks=pytest.mark.release) for seed in range(2, 6))])
 def test_every_job_is_processed_in_full_or_dead_lettered_despite_random_faults(start_cluster, tmp_path, seed):

@@ -28,7 +28,7 @@ package struct ShareReport: WireStruct {
   package var lost: Int64 = 0
   package var deadLetters: Int64 = 0
 
-  /// The records that were given up without a dead letter, until ``noticeMinutes`` have passed without another.
+  /// The records that were given up without a dead letter, until an operator acknowledges the loss.
   package var recentlyDropped: Int64 = 0
   /// The same for offsets that were deleted before the group had finished them.
   package var recentlyLost: Int64 = 0
@@ -53,7 +53,6 @@ package struct ShareReport: WireStruct {
     mutating func code(_ c: inout Coder) throws(DecodeError) { try c.int64(&milliseconds) }
   }
 
-  package static let noticeMinutes: Int64 = 5
   package static let mostFullWindows = 10
 
   package init() {}

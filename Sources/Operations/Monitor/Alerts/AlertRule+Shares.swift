@@ -8,7 +8,7 @@ extension AlertRule {
       guard dropped > 0 else { return .well() }
       return .bad(
         nil, "\(title(group)) has given up \(records(dropped)) without a dead letter",
-        "read its workers' logs. To keep such records, name a topic for dead letters: "
+        "read its workers' logs, and \(acknowledgement(context)). To keep such records, set a dead-letter topic: "
           + command("config", group, context, " errors.deadletterqueue.topic.name=dlq.NAME"))
     }
   }
@@ -20,7 +20,8 @@ extension AlertRule {
       guard lost > 0 else { return overtaken == nil ? .unknown() : .well() }
       let advice =
         overtaken ?? 0 > 0
-        ? "start its workers, or delete the group if nobody needs it" : "add workers, if it was behind"
+        ? "start its workers, or delete the group if nobody needs it"
+        : "\(acknowledgement(context)). Add workers if it was behind"
       return .bad(
         nil, "retention or a deletion took up to \(records(lost)) before \(title(group)) had finished them",
         "\(advice), and check the retention of its topics: \(command("describe", group, context))")
@@ -34,7 +35,7 @@ extension AlertRule {
       return .bad(
         nil,
         "\(title(group)) cannot write the dead letters of \(records(share.waitingLetters)): \(Phrase.clean(reason))",
-        "these records hold their partitions back until you mend that, or name another topic: "
+        "these records hold their partitions back until you fix that, or name another topic: "
           + command("config", group, context))
     }
   }
@@ -47,6 +48,10 @@ extension AlertRule {
       result.subject = "group \(group.name)"
       return result
     }
+  }
+
+  private static func acknowledgement(_ context: Context) -> String {
+    "review and acknowledge the loss (\(context.command("losses")))"
   }
 
   private static func title(_ group: GroupView) -> String { "share group \(Phrase.clean(group.name))" }

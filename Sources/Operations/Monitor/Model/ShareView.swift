@@ -22,7 +22,7 @@ public struct ShareView: Codable, Sendable, Equatable {
   /// Offsets that were deleted before the group had finished them.
   public var lost: Int64 = 0
   public var deadLetters: Int64 = 0
-  /// Records that were given up without a dead letter. It returns to zero after five minutes without another.
+  /// Records that were given up without a dead letter, until an operator acknowledges the loss.
   public var recentlyDropped: Int64 = 0
   /// The same for `lost`.
   public var recentlyLost: Int64 = 0

@@ -70,7 +70,7 @@ final class LogsHandler {
       let search = SetAsideSearch(topics: topics, partitions, bucketAddress: store?.address)
       let powerReport = power?.report(partitions.data.cluster)
       let loginTrouble = refusals?.reason(at: partitions.data.turnBegan)
-      let shareReports = shares?.reports(for: context.access, at: partitions.data.turnBegan) ?? []
+      let shareReports = shares?.reports(for: context.access) ?? []
       return context.reply(of: (mirrors.reports, bucketReport)) { mirrors, bucket in
         var response = DescribeLogDirsResponse(mirrors: mirrors)
         response.isBucketMissing = isBucketMissing

@@ -1,5 +1,7 @@
+import LogStore
 import Partitions
 import Primitives
+import Redundancy
 import Settings
 import Sharing
 
@@ -51,9 +53,14 @@ final class HostedShareGroup {
     if sharePartitions[hosted.key.partition] === hosted { sharePartitions[hosted.key.partition] = nil }
   }
 
-  func count(_ more: ShareCounts, in partition: TopicPartition) {
-    counts += more
-    guard more.givenUp > 0 || more.lost > 0 else { return }
+  func count(_ changes: SharePartition.Changes, in partition: TopicPartition) {
+    counts += changes.counts
+    guard changes.counts.givenUp > 0 || changes.counts.lost > 0 else { return }
+    for (cause, ranges) in [(DataLoss.Cause.dropped, changes.dropped), (.expired, changes.expired)] {
+      for offsets in ranges {
+        parts.data.storage.losses.recordSoon(DataLoss(cause, partition, offsets, group: id, at: parts.data.wallClock))
+      }
+    }
     warn(
       "share group has not finished records", "partition=\(partition) given_up=\(counts.givenUp) lost=\(counts.lost)")
   }

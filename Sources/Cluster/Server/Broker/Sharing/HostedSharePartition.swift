@@ -241,7 +241,7 @@ final class HostedSharePartition {
       }
       finishedWrites = begunWrites
       core?.stored(changes)
-      group.count(changes.counts, in: partition.name)
+      group.count(changes, in: partition.name)
       for waiter in writing.take() ?? [] { waiter.done(.none) }
     }
   }
