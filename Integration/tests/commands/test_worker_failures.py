@@ -20,7 +20,8 @@ pytestmark = [pytest.mark.embedded_only, pytest.mark.skipif(sys.platform != "lin
 
 # A killed worker keeps its partitions until its session times out.
 PROPERTIES = [
-    "offsets.topic.num.partitions=1", "group.share.min.heartbeat.interval.ms=200", "group.share.heartbeat.interval.ms=200",
+    "offsets.topic.num.partitions=1",
+    "group.share.min.heartbeat.interval.ms=200", "group.share.heartbeat.interval.ms=200",
     "group.share.min.session.timeout.ms=3000", "group.share.session.timeout.ms=3000",
 ]
 WAIT_FOR_GO = "touch began; until [ -e go ]; do sleep 0.05; done"

@@ -65,7 +65,8 @@ class Session:
             return {"partition_index": index, "acknowledgement_batches": batches}
 
         topics = [{"topic_id": self.topic, "partitions": [row(index) for index in self.partitions]}]
-        response = ask(self.connection, api, self.member | fields | {"share_session_epoch": self.epoch, "topics": topics})
+        request = self.member | fields | {"share_session_epoch": self.epoch, "topics": topics}
+        response = ask(self.connection, api, request)
         assert response["error_code"] == 0
         self.epoch += 1
         return [row for topic in response["responses"] for row in topic["partitions"]]
