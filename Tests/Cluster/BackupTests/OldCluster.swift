@@ -192,7 +192,7 @@ final class OldCluster: ObjectStore, @unchecked Sendable {
       now += $0.milliseconds
       if runs, $0 >= .seconds(30) { writeReport() }
       if tidies { bucket.objects = bucket.objects.filter { !$0.key.hasPrefix("trial-") } }
-    } tell: { _ in
+    } reportProgress: { _ in
     }
     let founders = voters.map { "\($0)@node-\($0):2" }.joined(separator: ",")
     let file = """

@@ -13,7 +13,7 @@ struct BucketTool {
 
   var layout: BucketLayout { BucketLayout(cluster: cluster) }
 
-  private static let patience = TimeSpan.seconds(300)
+  private static let retryTimeout = TimeSpan.seconds(300)
 
   @discardableResult func perform(_ request: ObjectRequest) throws(ObjectFailure) -> ObjectAnswer {
     var waited = TimeSpan.zero
@@ -21,9 +21,9 @@ struct BucketTool {
     while true {
       do { return try store.perform(request).get() } catch {
         let elapsed = max(waited, .milliseconds(bench.now().subtracting(clamping: began)))
-        guard error.isBusy, elapsed < Self.patience else { throw error }
+        guard error.isBusy, elapsed < Self.retryTimeout else { throw error }
         let pause = min(max(.milliseconds(100), waited), .seconds(15))
-        if pause >= .seconds(1) { bench.tell("Trying again in \(pause.milliseconds / 1000) s: \(error)") }
+        if pause >= .seconds(1) { bench.reportProgress("Trying again in \(pause.milliseconds / 1000) s: \(error)") }
         bench.sleep(pause)
         waited = waited + pause
       }

@@ -45,7 +45,8 @@ extension Node {
         throw ConfigurationError(
           "\(name) needs \(bytes) bytes, but the disk of \(directory.path) has only \(free) free")
       }
-      bench.tell("Downloading \(name): offsets \(start) to \(missing.upperBound - 1), \(bytes / 1_000_000) MB")
+      bench.reportProgress(
+        "Downloading \(name): offsets \(start) to \(missing.upperBound - 1), \(bytes / 1_000_000) MB")
       let log = try download.begin(at: start, now: bench.now())
       if let stored { try bucket.download(stored, upTo: missing.upperBound, into: log) }
       total.partitions += 1

@@ -16,7 +16,8 @@ extension Restoration {
       if agrees(with: earlier.findings), try !earlier.hasRun() { return earlier }
       // The restored cluster may run, and has stored no catalog of its own yet.
       try target.awaitSilence(configuration.sources)
-      bench.tell("This replaces an earlier restore. Nodes that it has filled must be emptied and restored again")
+      bench.reportProgress(
+        "This replaces an earlier restore. Nodes that it has filled must be emptied and restored again")
       return try replace(earlier)
     }
     let old = bucket(of: try sourceCluster(), in: source)

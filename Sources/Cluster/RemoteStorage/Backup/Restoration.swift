@@ -45,7 +45,7 @@ package struct Restoration {
 
   package func run() throws -> RestoreFindings {
     if let findings = try checkDirectory() {
-      bench.tell("Node \(configuration.nodeID) is already restored")
+      bench.reportProgress("Node \(configuration.nodeID) is already restored")
       return findings
     }
     return try fill(from: plan(), mayPlanAgain: true)
@@ -85,7 +85,7 @@ package struct Restoration {
     var directory = try RestoredDirectory(for: plan, configuration)
     for topic in plan.stored.topics {
       let partitions = plan.stored.partitions(of: topic).filter(directory.lacks)
-      if !partitions.isEmpty { bench.tell("Restoring \(topic.name) on node \(configuration.nodeID)") }
+      if !partitions.isEmpty { bench.reportProgress("Restoring \(topic.name) on node \(configuration.nodeID)") }
       for partition in partitions {
         do {
           try directory.add(partition, from: manifest(of: partition, in: plan))
@@ -95,7 +95,7 @@ package struct Restoration {
           let others = try plan.restoredNodes().filter { $0 != configuration.nodeID }
           if others.isEmpty, mayPlanAgain { return try fill(from: replace(plan), mayPlanAgain: false) }
           let holder = others.first { partition.registration.replicas.contains($0) }
-          try directory.add(partition, from: plan.mend(partition, holder: holder, allowsLoss: allowsLoss))
+          try directory.add(partition, from: plan.repair(partition, holder: holder, allowsLoss: allowsLoss))
         }
       }
     }

@@ -84,7 +84,7 @@ struct RestorePlan {
   ///
   /// - Parameter holder: a restored node with a replica of the partition. Its log must remain the only version.
   /// - Returns: what this node's log is made from.
-  mutating func mend(_ partition: CatalogPartition, holder: BrokerID?, allowsLoss: Bool) throws -> Manifest {
+  mutating func repair(_ partition: CatalogPartition, holder: BrokerID?, allowsLoss: Bool) throws -> Manifest {
     guard let row = findings.partitions.firstIndex(where: { $0.name == partition.name }) else {
       throw ObjectFailure.damaged("catalog")
     }
@@ -103,7 +103,8 @@ struct RestorePlan {
       findings = changed
     }
     if let holder, !result.lost.isEmpty {
-      bucket.bench.tell("\(partition.name) will be copied from node \(holder), which was restored before the damage")
+      bucket.bench.reportProgress(
+        "\(partition.name) will be copied from node \(holder), which was restored before the damage")
       return Manifest(partition.id, start: planned.offsets.lowerBound)
     }
     let lineage = Lineage(stored.image.configs[.clusterDefault])

@@ -13,9 +13,10 @@ extension BucketTool {
   /// - Parameter own: the settings of the restored node, for a backup that has none.
   func awaitSilence(_ own: SettingSources) throws {
     let before = try tags(in: layout.root)
-    let wait = try longestPause(own, hasHeartbeat: before["owner"] != nil)
+    let wait = try maxRetryDelay(own, hasHeartbeat: before["owner"] != nil)
     guard wait > .zero else { return }
-    bench.tell("Waiting \(wait.milliseconds / 1000 + 1) s to see that the old cluster no longer writes to the bucket")
+    bench.reportProgress(
+      "Waiting \(wait.milliseconds / 1000 + 1) s to see that the old cluster no longer writes to the bucket")
     bench.sleep(wait)
     guard try tags(in: layout.root) == before else { throw RestoreRefusal.stillRuns(cluster: cluster) }
     if before["owner"] == nil, try hasRunAfterItsCatalog() { try awaitNoTidying() }
@@ -33,7 +34,7 @@ extension BucketTool {
   private func awaitNoTidying() throws {
     let key = "trial-" + String(UInt64(clamping: bench.now()), radix: 16)
     let seconds = 200
-    bench.tell(
+    bench.reportProgress(
       "The old cluster has run after its last backup. Waiting \(seconds) s to see that no cluster uses this address")
     try perform(.put(key, [0]))
     for _ in 0..<seconds / 5 {
@@ -45,7 +46,7 @@ extension BucketTool {
 
   /// A cluster writes its heartbeat every ten seconds, or twice in an interval of its backup if that is more often.
   /// Release 0.4 had only its reports.
-  private func longestPause(_ own: SettingSources, hasHeartbeat: Bool) throws -> TimeSpan {
+  private func maxRetryDelay(_ own: SettingSources, hasHeartbeat: Bool) throws -> TimeSpan {
     let last = try report()
     let files = try objects(in: layout.settings).compactMap { StoredSettings($0) }.map {
       SettingSources(file: $0.values)

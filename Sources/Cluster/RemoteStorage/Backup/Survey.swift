@@ -55,7 +55,7 @@ struct Survey {
     var bytesLeft = tieredBytes
     let earlier = Dictionary((backup.findings?.partitions ?? []).map { ($0.name, $0) }) { first, _ in first }
     for topic in backup.topics {
-      source.bench.tell("\(copy == nil ? "Checking" : "Copying") \(topic.name)")
+      source.bench.reportProgress("\(copy == nil ? "Checking" : "Copying") \(topic.name)")
       let partitions = backup.partitions(of: topic)
       let stored = try partitions.map { try source.manifest(of: $0.id) }
       let bytes = stored.flatMap { $0?.pieces ?? [] }.recordBytes

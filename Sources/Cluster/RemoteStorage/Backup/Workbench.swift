@@ -9,17 +9,17 @@ package struct Workbench {
   package var now: () -> Int64
   package var sleep: (TimeSpan) -> Void
   /// Gets a line about the progress.
-  package var tell: (String) -> Void
+  package var reportProgress: (String) -> Void
 
   package init(
     files: any FileSystem, random: RandomSource, now: @escaping () -> Int64, sleep: @escaping (TimeSpan) -> Void,
-    tell: @escaping (String) -> Void
+    reportProgress: @escaping (String) -> Void
   ) {
     self.files = files
     self.random = random
     self.now = now
     self.sleep = sleep
-    self.tell = tell
+    self.reportProgress = reportProgress
   }
 }
 
@@ -28,18 +28,18 @@ final class Progress {
   private let bench: Workbench
   private let totalBytes: Int
   private var doneBytes = 0
-  private var toldAt: Int64
+  private var reportedAt: Int64
 
   init(totalBytes: Int, _ bench: Workbench) {
     self.bench = bench
     self.totalBytes = totalBytes
-    toldAt = bench.now()
+    reportedAt = bench.now()
   }
 
   func add(bytes: Int) {
     doneBytes += bytes
-    guard bench.now().subtracting(clamping: toldAt) >= 5000 else { return }
-    toldAt = bench.now()
-    bench.tell("  \(doneBytes / 1_000_000) of \(max(doneBytes, totalBytes) / 1_000_000) MB")
+    guard bench.now().subtracting(clamping: reportedAt) >= 5000 else { return }
+    reportedAt = bench.now()
+    bench.reportProgress("  \(doneBytes / 1_000_000) of \(max(doneBytes, totalBytes) / 1_000_000) MB")
   }
 }

@@ -26,7 +26,7 @@ package final class BackupRounds {
   private var reportTag: String?
   /// The `Lineage.choice` of the last round. What was reported or has failed before a choice no longer counts.
   private var choice: Int64 = 0
-  private var setback: Setback?
+  private var backoff: Backoff?
   /// When the settings and the catalog are written again, in case the store has lost or damaged them.
   private var nextRenewal = Instant.zero
   /// The moment of the last round that was completed, or else the start. Milliseconds since 1970.
@@ -69,14 +69,14 @@ package final class BackupRounds {
     report = nil
     reportTag = nil
     settings = SettingsKeeper()
-    setback = nil
+    backoff = nil
   }
 
   private func endRound(_ began: Instant, _ failure: ObjectFailure?) {
-    if let failure, setback == nil { data.log.warn("backup failed", "reason=\"\(failure)\"") }
-    setback = failure.map { Setback($0, after: setback, at: data.now, longestPause: tiers.longestPause) }
+    if let failure, backoff == nil { data.log.warn("backup failed", "reason=\"\(failure)\"") }
+    backoff = failure.map { Backoff($0, after: backoff, at: data.now, maxRetryDelay: tiers.maxRetryDelay) }
     // A record waits for at most one pause, and then for the next round's work.
-    data.deadlines.add(setback?.retryAt ?? began + tiers.interval / 2) { [weak self] in self?.beginRound() }
+    data.deadlines.add(backoff?.retryAt ?? began + tiers.interval / 2) { [weak self] in self?.beginRound() }
   }
 
   private func storeSettingsAndBackUp(_ moment: Int64, _ done: @escaping (ObjectFailure?) -> Void) {
@@ -170,9 +170,9 @@ package final class BackupRounds {
       // All other problems may follow from this one.
       figures.problems = ["backup: \(reason)"]
       figures.hasFork = reason == .otherHistory
-    } else if let setback, data.now - setback.since >= tiers.patience, choice == data.cluster.lineage.choice {
-      figures.problems.insert("backup: \(setback.failure)", at: 0)
-      if setback.failure == .otherHistory { figures.hasFork = true }
+    } else if let backoff, data.now - backoff.since >= tiers.failureGracePeriod, choice == data.cluster.lineage.choice {
+      figures.problems.insert("backup: \(backoff.failure)", at: 0)
+      if backoff.failure == .otherHistory { figures.hasFork = true }
     }
     return figures
   }

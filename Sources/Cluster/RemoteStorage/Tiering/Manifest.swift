@@ -2,8 +2,8 @@ import CommitLog
 import Machine
 import Primitives
 
-/// The object that says which pieces are a partition's log. Only the leader replaces it, and only if nobody else has
-/// done so meanwhile. A piece exists before a manifest names it, and is deleted after a manifest has dropped it.
+/// A partition's remote log metadata: the list of its pieces. Only the leader replaces it, by compare-and-swap on the
+/// ETag. A piece exists before a manifest names it, and is deleted after a manifest has dropped it.
 package struct Manifest: Equatable, Sendable {
   /// The history has changed from `offset` on, so the transactions that were open there may end in another way. The
   /// indexes of the pieces below `revisedFrom` may still have their old ends.

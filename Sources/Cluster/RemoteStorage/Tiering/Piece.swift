@@ -3,7 +3,7 @@ import Machine
 import Primitives
 import Records
 
-/// An object with consecutive batches of a partition, as in a segment's file, and then their `PieceIndex`.
+/// A remote log segment (KIP-405): an object with consecutive batches of a partition, followed by their `PieceIndex`.
 ///
 /// Pieces do not follow segments, because each replica begins its segments at other offsets.
 package struct Piece: Hashable, Sendable {

@@ -65,6 +65,6 @@ extension AlertRule {
   static func bucketFailing(_ context: Context) -> [Finding]? {
     guard context.model.verdict.word != .unknown else { return nil }
     guard let problem = context.model.bucket?.problem else { return [] }
-    return [.bad(nil, problem, "mend it before the disks fill up; see docs/guides/bucket.md#when-the-bucket-fails")]
+    return [.bad(nil, problem, "fix it before the disks fill up; see docs/guides/bucket.md#when-the-bucket-fails")]
   }
 }

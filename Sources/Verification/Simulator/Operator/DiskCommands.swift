@@ -10,7 +10,7 @@ extension NodeCluster {
       client.data.wallClock + host.wallClockSkew
     } sleep: { [self] span in
       world.run(for: span)
-    } tell: { [self] line in
+    } reportProgress: { [self] line in
       narrate("the command on \(host.name) says: \(line)")
     }
   }

@@ -107,15 +107,15 @@ package final class Bucket {
   func release() { waiting = [:] }
 }
 
-/// Something that keeps failing. It is tried again after a pause that grows.
-package struct Setback: Sendable {
+/// The exponential backoff of an operation that keeps failing.
+package struct Backoff: Sendable {
   package let since: Instant
   package let failure: ObjectFailure
   package let retryAt: Instant
 
-  package init(_ failure: ObjectFailure, after earlier: Setback?, at now: Instant, longestPause: TimeSpan) {
+  package init(_ failure: ObjectFailure, after earlier: Backoff?, at now: Instant, maxRetryDelay: TimeSpan) {
     self.failure = failure
     since = earlier?.since ?? now
-    retryAt = now + min(longestPause, max(.milliseconds(50), (now - since) / 2))
+    retryAt = now + min(maxRetryDelay, max(.milliseconds(50), (now - since) / 2))
   }
 }

@@ -31,7 +31,7 @@ final class BucketReader {
   private var waiting: [() -> Void]?
   /// The manifest is not read again before this.
   private var nextRead = Instant.zero
-  private var trouble: (setback: Setback, last: Instant)?
+  private var readFailure: (backoff: Backoff, last: Instant)?
 
   private var log: PartitionLog { partition.log }
   private var lineage: Lineage { partition.data.cluster.lineage }
@@ -43,8 +43,10 @@ final class BucketReader {
   }
 
   /// What has kept readers from their records in the last half minute.
-  func setback(at now: Instant) -> Setback? {
-    trouble.flatMap { now - $0.last < .seconds(30) && $0.last - $0.setback.since >= tiers.patience ? $0.setback : nil }
+  func backoff(at now: Instant) -> Backoff? {
+    readFailure.flatMap {
+      now - $0.last < .seconds(30) && $0.last - $0.backoff.since >= tiers.failureGracePeriod ? $0.backoff : nil
+    }
   }
 
   func use(_ newer: Manifest) {
@@ -132,7 +134,7 @@ final class BucketReader {
         guard let number = index.blocks[first...].firstIndex(where: { fits($0.maxTimestamp) }) else { continue }
         state = tiers.cache.get(piece, block: (number, index), of: partition.id, wake: wake)
         if case .loaded(.block(let block)) = state {
-          if trouble?.setback.failure.isLasting == false { trouble = nil }
+          if readFailure?.backoff.failure.isLasting == false { readFailure = nil }
           return .value((piece, number, block))
         }
       }
@@ -167,7 +169,7 @@ final class BucketReader {
 
   private func currentManifest(wake: @escaping () -> Void) -> Found<Manifest> {
     if let manifest, manifest.covers(below: log.localStartOffset, of: log.epochs) { return .value(manifest) }
-    return now >= nextRead ? readManifest(wake: wake) : failed(trouble?.setback.failure ?? .incompleteManifest)
+    return now >= nextRead ? readManifest(wake: wake) : failed(readFailure?.backoff.failure ?? .incompleteManifest)
   }
 
   private func readManifest<Value>(wake: @escaping () -> Void) -> Found<Value> {
@@ -190,12 +192,12 @@ final class BucketReader {
   }
 
   private func failed<Value>(_ failure: ObjectFailure) -> Found<Value> {
-    let earlier = trouble.flatMap { now - $0.last < .seconds(30) ? $0.setback : nil }
+    let earlier = readFailure.flatMap { now - $0.last < .seconds(30) ? $0.backoff : nil }
     if earlier == nil {
       partition.data.log.warn(
         "records cannot be read from the bucket", "partition=\(partition.name) reason=\"\(failure)\"")
     }
-    trouble = (Setback(failure, after: earlier, at: now, longestPause: .zero), now)
+    readFailure = (Backoff(failure, after: earlier, at: now, maxRetryDelay: .zero), now)
     return .failure
   }
 }
@@ -212,7 +214,7 @@ extension HostedPartition {
 
   /// Whether this offset is only in the bucket, and downloads have been failing for a while.
   package func bucketWithholds(_ offset: Offset) -> Bool {
-    offset < log.localStartOffset && data.tiers?[self].reader.setback(at: data.now) != nil
+    offset < log.localStartOffset && data.tiers?[self].reader.backoff(at: data.now) != nil
   }
 
   /// Nil if the slice is a part of a segment.

@@ -377,7 +377,7 @@ final class LeaderUploads {
       return "the object \(lost.name) with offsets \(lost.base) to \(lost.end - 1) is missing or damaged"
     }
     if core.isVerifying { return "objects have disappeared from the bucket, so the backup is being rebuilt" }
-    // Nothing mends this, so it is reported only for an hour.
+    // The loss ledger keeps reporting the offsets after this hour.
     guard let manifest, let end = manifest.setAside.last?.end, manifest.asideReason == .lost, !partition.isMirror,
       data.storage.retentionTime.subtracting(clamping: manifest.setAsideAt) < 3_600_000
     else { return nil }

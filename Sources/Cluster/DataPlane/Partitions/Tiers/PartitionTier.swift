@@ -20,10 +20,10 @@ final class PartitionTier {
   var hasMissedIndex = false
   private(set) lazy var reader = BucketReader(partition, tiers)
   private var leadership: LeaderUploads?
-  private var setback: Setback?
+  private var backoff: Backoff?
   private var nextRetention = Instant.zero
   /// Uploads go on while segments cannot be removed, so this has a pause of its own.
-  private var retentionSetback: Setback?
+  private var retentionBackoff: Backoff?
   private var isRetentionDue = false
   private var download = DownloadHold.unchecked
 
@@ -38,7 +38,7 @@ final class PartitionTier {
   /// Nil unless this replica leads.
   var uploads: LeaderUploads? {
     if leadership?.isCurrent != true {
-      if leadership != nil { setback = nil }
+      if leadership != nil { backoff = nil }
       leadership = partition.isLeader && partition.isServed ? LeaderUploads(partition, tiers) : nil
     }
     return leadership
@@ -53,10 +53,10 @@ final class PartitionTier {
     if partition.isLeader || log.copiedUpTo >= leaderStart ?? .zero { leaderStart = nil }
     if now >= nextRetention, tiers.ownership != .unknown { applyRetention(at: now) }
     guard leaderStart != nil || needsRepair || uploads?.hasStep(at: now) == true else {
-      if uploads?.isHalted != true { setback = nil }
+      if uploads?.isHalted != true { backoff = nil }
       return isRetentionDue
     }
-    return now >= setback?.retryAt ?? .zero || isRetentionDue
+    return now >= backoff?.retryAt ?? .zero || isRetentionDue
   }
 
   func work(then done: @escaping () -> Void) {
@@ -64,21 +64,21 @@ final class PartitionTier {
     if isRetentionDue {
       isRetentionDue = false
       return removeSegments { [self] failure in
-        retentionSetback = noted(failure, after: retentionSetback)
-        if let retentionSetback { nextRetention = min(nextRetention, retentionSetback.retryAt) }
+        retentionBackoff = noted(failure, after: retentionBackoff)
+        if let retentionBackoff { nextRetention = min(nextRetention, retentionBackoff.retryAt) }
         done()
       }
     }
     let finish: Done = { [self] failure in
-      setback = noted(failure, after: setback)
+      backoff = noted(failure, after: backoff)
       done()
     }
     if needsRepair {
       HoleRepair(self).run(finish)
     } else if let uploads {
-      // A claim succeeds even if all uploads fail. That does not end the setback.
+      // A claim succeeds even if all uploads fail. That does not end the backoff.
       uploads.perform { [self] isProgress, failure in
-        if failure != nil || isProgress || setback == nil { finish(failure) } else { done() }
+        if failure != nil || isProgress || backoff == nil { finish(failure) } else { done() }
       }
     } else if let leaderStart {
       join(at: leaderStart, finish)
@@ -87,12 +87,12 @@ final class PartitionTier {
     }
   }
 
-  private func noted(_ failure: ObjectFailure?, after earlier: Setback?) -> Setback? {
+  private func noted(_ failure: ObjectFailure?, after earlier: Backoff?) -> Backoff? {
     guard let failure else { return nil }
     if earlier == nil {
       data.log.warn("work in the bucket failed", "partition=\(partition.name) reason=\"\(failure)\"")
     }
-    return Setback(failure, after: earlier, at: data.now, longestPause: tiers.longestPause)
+    return Backoff(failure, after: earlier, at: data.now, maxRetryDelay: tiers.maxRetryDelay)
   }
 
   /// Moves the log's start within the records that only the bucket has. The leader's next manifest drops them.
@@ -119,8 +119,8 @@ final class PartitionTier {
   func backUp(completeAt moment: Int64) { uploads?.backUp(completeAt: moment) }
 
   func add(to figures: inout Tiers.Figures, at now: Instant) {
-    let lasting = [setback, retentionSetback, reader.setback(at: now)].compactMap { $0 }
-      .first { now - $0.since >= tiers.patience }
+    let lasting = [backoff, retentionBackoff, reader.backoff(at: now)].compactMap { $0 }
+      .first { now - $0.since >= tiers.failureGracePeriod }
     if lasting?.failure == .otherHistory { figures.hasFork = true }
     if let problem = lasting?.failure.description ?? uploads?.problem {
       figures.problems.append("\(partition.name): \(problem)")

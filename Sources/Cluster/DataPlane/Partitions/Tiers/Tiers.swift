@@ -3,9 +3,9 @@ import Primitives
 import Settings
 import Tiering
 
-/// The work of all this broker's partitions in the bucket. It exists only if there is one.
+/// Schedules a broker's tiered storage and backup tasks, like Kafka's RemoteLogManager. It exists only with a bucket.
 ///
-/// Nothing here is on the way of a record or of an election: it looks at the partitions from time to time, and lets a
+/// Nothing here is on the produce path or delays an election: it polls the partitions periodically, and lets a
 /// few of them work at once.
 package final class Tiers {
   /// Whether the bucket belongs to this history of the cluster. Unless it does, the partitions only read there.
@@ -34,7 +34,7 @@ package final class Tiers {
   /// What this process has written into the `ChoiceFile`.
   private var notedChoice: Int64 = 0
 
-  private static let mostAtOnce = 4
+  private static let maxConcurrentSteps = 4
 
   init(_ store: any ObjectStore, cluster: String, _ data: DataLoop, files: any FileSystem, random: RandomSource) {
     self.data = data
@@ -49,7 +49,7 @@ package final class Tiers {
   var ownsBucket: Bool { ownership == .own && data.cluster.knowsHistory }
 
   /// The longest time between two attempts.
-  package var longestPause: TimeSpan { min(.seconds(5), interval) }
+  package var maxRetryDelay: TimeSpan { min(.seconds(5), interval) }
 
   subscript(partition: HostedPartition) -> PartitionTier {
     if let known = tiers[partition.id], known.partition === partition { return known }
@@ -89,7 +89,7 @@ package final class Tiers {
   }
 
   private func work() {
-    while working < Self.mostAtOnce, !data.isClosed, let tier = queue.popFirst() {
+    while working < Self.maxConcurrentSteps, !data.isClosed, let tier = queue.popFirst() {
       working = working + 1
       lastWork = data.now
       tier.work { [self] in
@@ -157,7 +157,7 @@ package final class Tiers {
   }
 
   /// A failure is a problem when it has lasted this long.
-  package var patience: TimeSpan { longestPause }
+  package var failureGracePeriod: TimeSpan { maxRetryDelay }
 
   /// Forgets the partitions, because they hold this object.
   func release() {

@@ -118,7 +118,7 @@ package struct BucketCommand {
     } sleep: {
       var time = timespec(tv_sec: Int($0.nanoseconds / 1_000_000_000), tv_nsec: Int($0.nanoseconds % 1_000_000_000))
       nanosleep(&time, nil)
-    } tell: {
+    } reportProgress: {
       Terminal.printError($0)
     }
   }
