@@ -248,7 +248,7 @@ def test_commands_log_in_and_have_the_rights_of_their_token(node, provider, tmp_
         return run(PROGRAM, *words, "-b", node.servers, "--command-config", file, given=given)
 
     assert command("admin", "topics", "create", "rights").code == 0
-    assert "no right" in command("ada", "produce", "rights", given="refused\n").error
+    assert "You are not authorized" in command("ada", "produce", "rights", given="refused\n").error
     assert command("admin", "acls", "allow", "ada", "read", "write", "--topic", "rights").code == 0
     assert command("ada", "produce", "rights", given="hello\n").code == 0
     assert command("admin", "consume", "rights", "--group", "g", "-e", "--values").text == "hello\n"

@@ -98,7 +98,7 @@ def test_whoever_cannot_see_a_transaction_does_not_take_it_for_hanging(secure, c
     login = f'org.apache.kafka.common.security.scram.ScramLoginModule required username="eve" password="{eve}";'
     admin = (secure.directory / "client.properties").read_text()
     file.write_text(f"{admin}\nsasl.mechanism=SCRAM-SHA-512\nsasl.jaas.config={login}\n")
-    with pytest.raises(CommandFailed, match="right to describe all transactional ids"):
+    with pytest.raises(CommandFailed, match="permission to describe all transactional ids"):
         secure.command("transactions", "abort", "--topic", "ledger", "--partition", 0, "--command-config", file)
     producer.commit_transaction(30)
     until(lambda: command("consume", "ledger", "-e", "--values") == "whole\n", 30, "the transaction is read")

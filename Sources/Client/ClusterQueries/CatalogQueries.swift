@@ -115,11 +115,11 @@ package struct CatalogQueries {
       var answers: Set<Set<AccessControlEntry>> = []
       for response in try isAgreed ? cluster.askAll(request) : [cluster.ask(request)] {
         if response.errorCode == ErrorCode.securityDisabled.rawValue { return .noAuthorizer }
-        try QueryError.check(response.errorCode, "the rights cannot be read")
+        try QueryError.check(response.errorCode, "the ACLs cannot be read")
         answers.insert(Set(AccessControlEntry.entries(in: response)))
       }
       guard answers.count == 1, let entries = answers.first else {
-        throw QueryError(.passing, "a broker does not know the newest rights yet")
+        throw QueryError(.passing, "a broker does not know the newest ACLs yet")
       }
       return .entries(entries)
     }

@@ -49,7 +49,7 @@ package struct ClusterOrders {
     var request = CreateAclsRequest()
     request.creations = entries.map { CreateAclsRequest.AclCreation($0) }
     for result in try cluster.ask(request).results {
-      try QueryError.check(result.errorCode, result.errorMessage ?? "a right cannot be added")
+      try QueryError.check(result.errorCode, result.errorMessage ?? "an ACL cannot be added")
     }
   }
 
@@ -57,7 +57,7 @@ package struct ClusterOrders {
     var request = DeleteAclsRequest()
     request.filters = entries.map { DeleteAclsRequest.DeleteAclsFilter(AccessControlFilter($0)) }
     for result in try cluster.ask(request).filterResults {
-      try QueryError.check(result.errorCode, result.errorMessage ?? "a right cannot be removed")
+      try QueryError.check(result.errorCode, result.errorMessage ?? "an ACL cannot be removed")
     }
   }
 

@@ -22,7 +22,7 @@ package struct ReportQueries {
         failure = error
       case .success(let response):
         if response.errorCode == ErrorCode.unsupportedVersion.rawValue { return nil }
-        try QueryError.check(response.errorCode, "the login needs Describe on the cluster", message: "")
+        try QueryError.check(response.errorCode, "the principal needs Describe on the cluster", message: "")
         guard let mirrors = response.mirrors else { return nil }
         reports.append(mirrors)
       }

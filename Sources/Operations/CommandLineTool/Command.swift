@@ -13,12 +13,16 @@ public struct Command: Sendable {
   public var subcommands: [Command]
   /// The heading under which the help of its parent lists it.
   public var heading = "Commands"
+  /// On the root command: what other tools call a command, as in `"groups seek": ["groups reset-offsets"]`. Unlike an
+  /// alias, such a name is only answered with a suggestion, because its arguments differ.
+  public var equivalents: [String: [String]]
   /// Runs the command. Nil for a command that only has sub-commands.
   public var run: (@Sendable (Arguments) async throws -> ExitCode)?
 
   public init(
     _ name: String, aliases: [String] = [], summary: String, discussion: String = "", positionals: [Positional] = [],
     options: [OptionSpec] = [], examples: [Example], subcommands: [Command] = [],
+    equivalents: [String: [String]] = [:],
     run: (@Sendable (Arguments) async throws -> ExitCode)? = nil
   ) {
     self.name = name
@@ -29,6 +33,7 @@ public struct Command: Sendable {
     self.options = options
     self.examples = examples
     self.subcommands = subcommands
+    self.equivalents = equivalents
     self.run = run
   }
 

@@ -18,13 +18,17 @@ public enum Parser {
         return try parse(rest.dropFirst() + ["--help"], root: command)
       }
       guard let next = command.subcommands.first(where: { $0.isCalled(word) }) else {
+        let typed = (path.dropFirst() + [word]).joined(separator: " ")
+        if let hint = root.equivalentHint(path: path, words: rest) {
+          throw UsageError("unknown command: \(typed)\(hint)", path: path)
+        }
         if word.hasPrefix("-") { throw unknown(option: word, of: command, path: path) }
         let names = command.subcommands.map(\.name)
         // For `topics produce`, suggest `produce`.
         let hint =
           path.count > 1 && root.subcommands.contains { $0.name == word }
           ? ". Did you mean \(root.name) \(word)?" : Suggestion.hint(for: word, among: names)
-        throw UsageError("unknown command: \((path.dropFirst() + [word]).joined(separator: " "))\(hint)", path: path)
+        throw UsageError("unknown command: \(typed)\(hint)", path: path)
       }
       command = next
       path.append(next.name)

@@ -19,9 +19,9 @@ public enum ResultOptions {
       + "With file:PATH, the address is in that file, and its password can change without a restart")
   private static let prefix = Option.text(
     "topic-prefix", "TEXT",
-    help: "What stands before the names of the topics, such as v2. (default: $\(TopicPrefix.variable))")
+    help: "The prefix of the topics' names, such as v2. (default: $\(TopicPrefix.variable))")
   public static let partialLog = Option.flag(
-    "partial-log", help: "Make new results even if the log was cut or compacted, so that they lack old events")
+    "partial-log", help: "Build new views even from a truncated or compacted log; they will lack old events")
 
   public static let options = [database.spec, prefix.spec]
 

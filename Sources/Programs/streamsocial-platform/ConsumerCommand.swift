@@ -21,10 +21,11 @@ enum ConsumerCommand {
   private static let groups = Sink.allCases.map(\.rawValue)
 
   static let command: Command = Command(
-    "consumer", summary: "Keep one group's results up to date with the log",
+    "consumer", summary: "Run one consumer, which keeps its materialized views up to date",
     discussion: """
-      Reads the platform's topics, and saves results and offsets together, in SQLite files or in PostgreSQL. So each
-      event counts once, even after crashes. Ctrl-C and SIGTERM stop it cleanly. After a kill, it continues from these offsets.
+      Reads the platform's topics, and commits materialized views (results) and offsets in one transaction, in SQLite
+      or PostgreSQL. Each event is therefore applied exactly once, even after a crash. Ctrl-C and SIGTERM stop it
+      cleanly.
       """,
     positionals: [Positional("GROUP", help: groups.joined(separator: ", "), kind: .choice(groups))],
     options: [bootstrapServers.spec, dataDirectory.spec, instance.spec, createTopics.spec, ResultOptions.partialLog.spec]

@@ -7,7 +7,7 @@ import KafkaClient
 /// `streamsocial-platform eraser`: continuous erasure, in the foreground.
 enum EraserCommand {
   static let command: Command = Command(
-    "eraser", summary: "Erase deleted posts and accounts from the logs and results, continuously",
+    "eraser", summary: "Continuously erase deleted posts and accounts from the logs and materialized views",
     discussion: """
       Does what `streamsocial erase` does, whenever a step is due. This moves the start of the platform's topics. It may run
       on several machines. With SQLite, run it where the results are.

@@ -15,7 +15,7 @@ enum GatewayCommand {
     "port", in: 0...65535, default: Int(GatewayOptions.defaultPort), help: "The port to listen on; 0: any free port")
 
   static let command: Command = Command(
-    "gateway", summary: "Serve the page and the HTTP API",
+    "gateway", summary: "Serve the web app and the HTTP API",
     discussion: """
       Accepts events by HTTP and writes them to the platform's topics. Answers queries from the consumers' results in
       DIR/platform or in the database. It listens at once; /health/ready says when it accepts events. Ctrl-C and SIGTERM stop it cleanly.

@@ -5,16 +5,17 @@ import KafkaClient
 enum Commands {
   static let root: Command = Command(
     "streamsocial",
-    summary: "a Kafka-compatible cluster, a social network on it, and tests that prove that no event is lost",
+    summary: "a Kafka-compatible cluster, a social network backend, and fault tests for both",
     examples: [
       Example("streamsocial demo", "sends events, kills a broker, and checks that nothing was lost"),
       Example("streamsocial up --detach", "starts three brokers, and the social platform on http://127.0.0.1:8081"),
       Example("streamsocial status", "shows whether the cluster is healthy"),
     ],
-    subcommands: groups.flatMap { heading, commands in commands.under(heading) })
+    subcommands: groups.flatMap { heading, commands in commands.under(heading) },
+    equivalents: KafkaNames.commands)
 
   private static let groups: KeyValuePairs<String, [Command]> = [
-    "Commands to start and watch": [
+    "Commands to start and monitor": [
       Demo.command, Up.command, Operate.down, Status.command, DashboardCommand.command, Top.command,
       BrokerCommand.command,
     ],
@@ -25,12 +26,12 @@ enum Commands {
     "Commands for topics and their clients": [
       Topics.command, Produce.command, Consume.command, ConsumerGroups.command, TransactionsCommand.command,
     ],
-    "Commands to grow a cluster": [Join.command, Nodes.command, Voters.command, Balance.command, Replicate.command],
-    "Commands to copy and repair": [
+    "Commands to scale a cluster": [Join.command, Nodes.command, Voters.command, Balance.command, Replicate.command],
+    "Commands for disaster recovery, S3 backup and repair": [
       MirrorCommand.command, BucketCommands.restore, BucketClaim.command, LogDump.command, Losses.command,
     ],
     "Commands for security": [Users.command, Acls.command, Certificates.command],
-    "Commands to try failures": [TrafficCommand.command, Operate.kill, Operate.pause, Operate.resume, Operate.start],
+    "Commands for fault injection": [TrafficCommand.command, Operate.kill, Operate.pause, Operate.resume, Operate.start],
     "Commands for your shell": [completion],
   ]
 

@@ -14,7 +14,7 @@ struct StreamSocial {
     let code = await Program.run(
       CommandConfig.added(to: Commands.root), version: version, Array(CommandLine.arguments.dropFirst()),
       program: Shell.word(Shell.program),
-      explain: SharedOptions.explain)
+      explain: { SharedOptions.explain(KafkaNames.suggestingSetting($0), $1) })
     endProcess(code.rawValue)
   }
 }

@@ -10,9 +10,9 @@ enum Repartition {
   private static let partitions = Option.integer(
     "partitions", in: 1...3000, default: 48, help: "The number of partitions of the new user-actions"
   ).required()
-  private static let prefix = Option.text("to-prefix", "TEXT", help: "What stands before the names of the new topics")
+  private static let prefix = Option.text("to-prefix", "TEXT", help: "The prefix of the new topics' names")
     .required()
-  private static let once = Option.flag("once", help: "End as soon as the present records are copied")
+  private static let once = Option.flag("once", help: "Exit as soon as the existing records are copied")
   /// Each running gateway writes a probe every 5 s.
   private static let silence = Duration.seconds(12)
 

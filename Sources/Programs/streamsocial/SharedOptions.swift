@@ -19,7 +19,7 @@ enum SharedOptions {
     help: "embedded: our own brokers; kafka: Apache Kafka from KAFKA_HOME; external: brokers that already run")
   static let brokers = Option.integer("brokers", in: 1...LocalNode.most, default: 3, help: "Number of brokers")
   static let racks = Option.integer(
-    "racks", in: 0...26, default: 0, help: "Spread the brokers of a new cluster over so many racks: a, b, c, …")
+    "racks", in: 0...26, default: 0, help: "Spread the brokers of a new cluster over this many racks: a, b, c, …")
   static let brokerProperty = Option.repeated(
     "broker-property", "K=V", kind: .keyValue, help: "Add this line to every broker's server.properties")
   static let bootstrapServers = Option.text(
@@ -33,11 +33,11 @@ enum SharedOptions {
   static let timeout = Option.seconds("timeout", default: 30, help: "How long to wait for brokers")
 
   static let secure = Option.flag(
-    "secure", help: "Encrypt all connections and require a login. The cluster stays secure when it starts again")
+    "secure", help: "Enable TLS, SASL authentication and ACLs. The cluster keeps them after a restart")
 
   static let noSync = Option.flag(
-    "no-sync", help: "Acknowledge records before they are on disk, so that a power cut can lose the newest")
-  static let sync = Option.flag("sync", help: "Sync records before they are acknowledged, also after an `up --no-sync`")
+    "no-sync", help: "Acknowledge records without fsync, so that a power loss can lose the newest")
+  static let sync = Option.flag("sync", help: "Fsync records before acknowledging them, even after an `up --no-sync`")
 
   /// Options of commands that start brokers.
   static let cluster: [OptionSpec] = [
@@ -141,7 +141,7 @@ enum SharedOptions {
       .refused(.clusterAuthorizationFailed, _), .refused(.transactionalIdAuthorizationFailed, _):
       return ClusterError(
         .notPossible,
-        "\(sentence) You have no right to do this. An administrator can allow it: \(Shell.command("acls allow --help"))")
+        "\(sentence) You are not authorized to do this. An administrator can allow it: \(Shell.command("acls allow --help"))")
     case .refused(.securityDisabled, _):
       return ClusterError(
         .notPossible,
@@ -153,7 +153,7 @@ enum SharedOptions {
         "\(sentence) Fewer replicas are in sync than the topic's min.insync.replicas demands. To see which brokers are "
           + "missing: \(place.command("status"))")
     case .refused(.saslAuthenticationFailed, _):
-      let wrong = ClientSecurity.ofThisProcess.usesTokens ? "the brokers' log, and the login" : "the user and the password"
+      let wrong = ClientSecurity.ofThisProcess.usesTokens ? "the brokers' log, and the credentials" : "the user and the password"
       return ClusterError(.notPossible, "\(sentence) Check \(wrong) in \(CommandConfig.file ?? "the client's properties")")
     case .refused where !error.maySoonPass: return error
     case .malformed, .unsupported, .cancelled: return error
@@ -165,7 +165,7 @@ enum SharedOptions {
       } else if case .refused = error {
         // The broker has answered, so the connection is not at fault.
       } else if case .servers = place, !ClientSecurity.ofThisProcess.isEncrypted {
-        hint = "If it requires TLS or a login: --command-config FILE. "
+        hint = "If it requires TLS or SASL: --command-config FILE. "
       }
       return ClusterError(.timeout, "\(sentence) \(hint)To see which brokers answer: \(place.command("status"))")
     }

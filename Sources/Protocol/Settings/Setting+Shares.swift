@@ -50,26 +50,26 @@ extension Setting {
   static let documentationOfShares = Dictionary(explainedForShares.map { ($0.setting.name, $0.text) }) { $1 }
 
   private static let explainedForShares: [(setting: Setting, text: String)] = [
-    (groupShareDeliveryCountLimit, "How often a share group delivers a record before it gives it up."),
-    (groupShareMinDeliveryCountLimit, "The lowest share.delivery.count.limit that a group may have."),
-    (groupShareMaxDeliveryCountLimit, "The highest share.delivery.count.limit that a group may have."),
-    (groupShareRecordLockDurationMs, "How long a member of a share group may hold a record."),
-    (groupShareMinRecordLockDurationMs, "The shortest share.record.lock.duration.ms that a group may have."),
-    (groupShareMaxRecordLockDurationMs, "The longest share.record.lock.duration.ms that a group may have."),
-    (groupSharePartitionMaxRecordLocks, "How far a share group reads beyond a partition's first unfinished record."),
-    (groupShareMinPartitionMaxRecordLocks, "The lowest share.partition.max.record.locks that a group may have."),
-    (groupShareMaxPartitionMaxRecordLocks, "The highest share.partition.max.record.locks that a group may have."),
+    (groupShareDeliveryCountLimit, "The maximum number of delivery attempts for a record in a share group."),
+    (groupShareMinDeliveryCountLimit, "The minimum share.delivery.count.limit that a group may have."),
+    (groupShareMaxDeliveryCountLimit, "The maximum share.delivery.count.limit that a group may have."),
+    (groupShareRecordLockDurationMs, "The duration of a record's acquisition lock in a share group."),
+    (groupShareMinRecordLockDurationMs, "The minimum share.record.lock.duration.ms that a group may have."),
+    (groupShareMaxRecordLockDurationMs, "The maximum share.record.lock.duration.ms that a group may have."),
+    (groupSharePartitionMaxRecordLocks, "The maximum number of in-flight records per share-partition."),
+    (groupShareMinPartitionMaxRecordLocks, "The minimum share.partition.max.record.locks that a group may have."),
+    (groupShareMaxPartitionMaxRecordLocks, "The maximum share.partition.max.record.locks that a group may have."),
     (
       groupShareHeartbeatIntervalMs,
       "How often members of share groups send heartbeats. If it is not set, they are usually told a shorter interval."
     ),
-    (groupShareMinHeartbeatIntervalMs, "The shortest share.heartbeat.interval.ms that a group may have."),
-    (groupShareMaxHeartbeatIntervalMs, "The longest share.heartbeat.interval.ms that a group may have."),
+    (groupShareMinHeartbeatIntervalMs, "The minimum share.heartbeat.interval.ms that a group may have."),
+    (groupShareMaxHeartbeatIntervalMs, "The maximum share.heartbeat.interval.ms that a group may have."),
     (groupShareSessionTimeoutMs, "A member of a share group that sends no heartbeat for this long is removed."),
-    (groupShareMinSessionTimeoutMs, "The shortest share.session.timeout.ms that a group may have."),
-    (groupShareMaxSessionTimeoutMs, "The longest share.session.timeout.ms that a group may have."),
-    (groupShareMaxSize, "The most members of a share group."),
-    (groupShareMaxShareSessions, "The most members of share groups that fetch from this broker."),
+    (groupShareMinSessionTimeoutMs, "The minimum share.session.timeout.ms that a group may have."),
+    (groupShareMaxSessionTimeoutMs, "The maximum share.session.timeout.ms that a group may have."),
+    (groupShareMaxSize, "The maximum number of members in a share group."),
+    (groupShareMaxShareSessions, "The maximum number of share sessions on this broker."),
     (
       shareStateTopicMinISR,
       "The min.insync.replicas with which __share_group_state is created. It follows transaction.state.log.min.isr."
@@ -81,10 +81,10 @@ extension Setting {
     (shareStateTopicPruneIntervalMs, "The longest time for which __share_group_state keeps many outdated records."),
     (
       shareStateTopicReplicationFactor,
-      "The number of replicas with which __share_group_state is created. It follows offsets.topic.replication.factor."
+      "The replication factor with which __share_group_state is created. It follows offsets.topic.replication.factor."
     ),
-    (shareStateTopicSegmentBytes, "The size of segments with which __share_group_state is created."),
-    (deadLetterAutoCreateTopicsEnable, "Whether a group's topic for dead letters is created with its first letter."),
-    (deadLetterTopicNamePrefix, "How the names of topics for dead letters must begin."),
+    (shareStateTopicSegmentBytes, "The segment size with which __share_group_state is created."),
+    (deadLetterAutoCreateTopicsEnable, "Whether a group's dead-letter topic is created on first use."),
+    (deadLetterTopicNamePrefix, "The required prefix of dead-letter topic names."),
   ]
 }

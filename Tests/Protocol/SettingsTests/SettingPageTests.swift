@@ -8,22 +8,24 @@ private func section(_ title: String, _ settings: [Setting]) -> String {
     let standard = setting.inherits.first.map { "the broker's `\($0.name)`" } ?? setting.standard ?? ""
     return "| `\(setting.name)` | \(standard) | \(setting.documentation.replacing("|", with: "\\|")) |\n"
   }
-  return "\n## \(title)\n\n| setting | default | meaning |\n|---|---|---|\n" + rows.joined()
+  return "\n### \(title)\n\n| setting | default | meaning |\n|---|---|---|\n" + rows.joined()
 }
 
 /// If the page differs from the tables of settings, this test fails and corrects it.
 @Test func theManualListsEverySettingThatHasAnEffect() throws {
   let brokers = BrokerSettings.table.all
+  let page = projectFile("docs/reference/settings.md")
+  let text = try String(contentsOf: page, encoding: .utf8)
+  let heading = "\n## All settings\n"
   let expected = [
-    "# All settings\n\nThis page is generated from the brokers' own tables. [Settings](settings.md) says where to put "
-      + "them, and how they differ from Apache Kafka's.\n",
-    section("Brokers, in their files", brokers.filter { $0.change != .anyTime }),
-    section("Brokers, also while they run", brokers.filter { $0.change == .anyTime }),
-    section("Topics", TopicSettings.table.all),
-    section("Groups", GroupSettings.table.all),
+    text.components(separatedBy: heading)[0], heading,
+    "\nThese tables are generated from the broker's source. Static settings need a restart; dynamic ones do not.\n",
+    section("Static broker settings", brokers.filter { $0.change != .anyTime }),
+    section("Dynamic broker settings", brokers.filter { $0.change == .anyTime }),
+    section("Topic settings", TopicSettings.table.all),
+    section("Group settings", GroupSettings.table.all),
   ].joined()
-  let page = projectFile("docs/reference/all-settings.md")
-  guard (try? String(contentsOf: page, encoding: .utf8)) != expected else { return }
+  guard text != expected else { return }
   try expected.write(to: page, atomically: true, encoding: .utf8)
-  Issue.record("docs/reference/all-settings.md was out of date. It is corrected now: check and commit it.")
+  Issue.record("docs/reference/settings.md was out of date. It is corrected now: check and commit it.")
 }

@@ -46,7 +46,7 @@ public enum GatewayAccess {
 
   public static let options: [OptionSpec] =
     [address.spec, hosts.spec, origins.spec, streams.spec].under("Options for the platform's API")
-    + logins.under("Options for users' logins") + TextOptions.options.under("Options for users' texts")
+    + logins.under("Options for authentication") + TextOptions.options.under("Options for users' texts")
     + NotifyOptions.options.under("Options for notifications")
 
   private static let logins = [
@@ -96,7 +96,7 @@ public enum GatewayAccess {
     var option = Option.choice(
       "tokens", ["always", "public", "optional"], default: "",
       help: "Which requests need a token: all; those that are forwarded or for a public host name; or none, behind a "
-        + "proxy that logs users in (default: public on loopback without \(keyOption), else always)")
+        + "proxy that authenticates users (default: public on loopback without \(keyOption), else always)")
     option.spec.defaultText = nil
     return option
   }

@@ -7,7 +7,7 @@ import Synchronization
 public enum CommandConfig {
   static let option = Option.text(
     "command-config", "FILE", kind: .path,
-    help: "Kafka's client properties: encryption and login (default: those of the cluster in --data-dir)")
+    help: "Kafka's client properties: TLS and SASL (default: those of the cluster in --data-dir)")
   private static let variable = "STREAMSOCIAL_COMMAND_CONFIG"
   private static let connecting: Set<String> = ["bootstrap-servers", "data-dir"]
 

@@ -28,10 +28,10 @@ package struct Coverage: Sendable {
     addGroups(audit, of: mirrored, without: uncompared)
     switch (source.rights, audit.here.rights) {
     case (.entries(let theirs), .entries(let ours)): rights = theirs.intersection(ours).count
-    case (.invisible, _): unseen.append("the source does not show its rights")
-    case (.entries, .invisible): unseen.append("this cluster does not show its rights")
+    case (.invisible, _): unseen.append("the source does not show its ACLs")
+    case (.entries, .invisible): unseen.append("this cluster does not show its ACLs")
     case (.entries(let theirs), .noAuthorizer):
-      if !theirs.isEmpty { unseen.append("the source's rights do not hold here, because there is no authorizer") }
+      if !theirs.isEmpty { unseen.append("the source's ACLs are not enforced here, because there is no authorizer") }
     case (.noAuthorizer, _): break
     }
   }
@@ -39,8 +39,8 @@ package struct Coverage: Sendable {
   static func sentences(aboutHidden patterns: [String]) -> [String] {
     if flaw("hidden topics are not named") { return [] }
     let named = patterns.filter { $0 != "*" }
-    let some = "the login may not see these topics of the source, if they exist: \(named.listed)"
-    let any = "the login lacks Describe on all topics, so the source may have more than it shows"
+    let some = "the principal may not see these topics of the source, if they exist: \(named.listed)"
+    let any = "the principal lacks Describe on all topics, so the source may have more than it shows"
     return (named.isEmpty ? [] : [some]) + (patterns.contains("*") ? [any] : [])
   }
 
@@ -56,7 +56,7 @@ package struct Coverage: Sendable {
     groups = counted.count
     shareGroups = counted.filter(\.isShareGroup).map(\.id)
     let denied = Set((copied + (audit.here.groups ?? [])).filter { $0.offsets == nil }.map(\.id)).sorted()
-    if !denied.isEmpty { unseen.append("the login may not read the offsets of these groups: \(denied.listed)") }
+    if !denied.isEmpty { unseen.append("the principal may not read the offsets of these groups: \(denied.listed)") }
     guard !unserved.isEmpty else { return }
     unseen.append("this cluster lacks the feature share.version=1, and so these share groups: \(unserved.listed)")
   }

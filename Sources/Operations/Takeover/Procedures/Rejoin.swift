@@ -108,7 +108,7 @@ package struct Rejoin: Procedure {
     }
     if source.deletedOriginals == nil, !outcome.localTopics.isEmpty {
       outcome.notes.append(
-        "the login lacks DescribeConfigs on the source's cluster, to see which topics it has deleted")
+        "the principal lacks DescribeConfigs on the source's cluster, to see which topics it has deleted")
     }
     usersBefore = here.users ?? []
     phase = .fencing
@@ -159,7 +159,7 @@ package struct Rejoin: Procedure {
     // No new record may arrive while somebody can read it with a withdrawn right. Brokers of release 0.3 do not say
     // when that is over.
     if audit.status?.reportsRights != false, audit.status?.rightsCopiedAt ?? -1 < patience.since {
-      let reason = "this cluster's brokers have not taken over the source's rights and users yet"
+      let reason = "this cluster's brokers have not taken over the source's ACLs and users yet"
       return [try patience.wait(reason, at: now, next: (.here, ["mirror", "status", definition.name])), again]
     }
     enrolment.withholdsRights = audit.status?.reportsRights != false

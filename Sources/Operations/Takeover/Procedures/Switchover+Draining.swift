@@ -61,10 +61,10 @@ extension Switchover {
   private func obstacle(inTopicsOf audit: Audit) -> String? {
     let deleted = audit.topicsReportedDeleted
     if let name = audit.orphans.first(where: { !deleted.contains($0) }) {
-      return "the topic \(name) is copied, but the source does not show it to this command's login"
+      return "the topic \(name) is copied, but the source does not show it to this command's principal"
     }
     return audit.topics.first { !audit.areRelated($0) }.map {
-      "the topic \($0) has no copy here. Check that the mirror's login may see it, or leave it out with --exclude"
+      "the topic \($0) has no copy here. Check that the mirror's principal may see it, or leave it out with --exclude"
     }
   }
 
@@ -242,5 +242,5 @@ extension MirrorReport.Partition {
 }
 
 extension MirrorStatus {
-  var whyOffsetsOrRightsWait: String { waits.first ?? troubles.first ?? "offsets and rights are being copied" }
+  var whyOffsetsOrRightsWait: String { waits.first ?? troubles.first ?? "offsets and ACLs are being copied" }
 }

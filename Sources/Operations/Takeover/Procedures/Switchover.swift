@@ -218,7 +218,7 @@ package struct Switchover: Procedure {
       return []
     case .draining where fence == .denial && error.kind == .denied:
       // A first entry for a topic ends `allow.everyone.if.no.acl.found` for it, also for reading.
-      let hint = "If a topic relies on allow.everyone.if.no.acl.found, give its users their rights there explicitly"
+      let hint = "If a topic relies on allow.everyone.if.no.acl.found, add explicit ACLs for its users there"
       return beginAborting(cause: TakeoverError(.refused, "\(error). \(hint)"), at: now)
     case .planning, .measuring, .comparingPast, .catchingUp, .comparing, .draining, .auditing:
       return beginAborting(cause: error, at: now)

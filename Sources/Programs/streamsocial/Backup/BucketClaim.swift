@@ -10,18 +10,18 @@ import Wire
 /// `streamsocial bucket claim`: chooses between two histories of a cluster that share a bucket.
 enum BucketClaim {
   private static let setAside = Option.flag(
-    "set-aside", help: "Set the other history aside. Without this, the command only says what it would do")
+    "set-aside", help: "Quarantine the other lineage's data. Without this, the command is a dry run")
 
   static let command: Command = Command(
-    "bucket", summary: "Choose which copy of a cluster gets the bucket, or end tiering",
-    examples: [Example("streamsocial bucket claim", "says whether another copy has the bucket")],
+    "bucket", summary: "Take ownership of the S3 bucket, or disable tiered storage",
+    examples: [Example("streamsocial bucket claim", "shows whether a clone owns the bucket")],
     subcommands: [claim, BucketUntier.command])
 
   private static let claim: Command = Command(
-    "claim", summary: "Give the bucket to this cluster, after going back to a copy of its directories",
+    "claim", summary: "Take ownership of the S3 bucket after restoring a file system snapshot",
     discussion: """
-      A copy of the directories and its original are two histories of one cluster. Only one of them can have the bucket.
-      The other one serves its clients, but is not backed up. Never claim the bucket for a copy that you only try out.
+      A cluster and a clone of its data directories are two lineages with the same cluster id. Only one can own the
+      bucket. The other serves its clients, but is not backed up. Never claim the bucket for a test clone.
       """,
     options: [setAside.spec] + NodeCommands.options,
     examples: [Example("streamsocial bucket claim --set-aside", "backs this cluster up from now on")]

@@ -13,10 +13,10 @@ enum BucketUntier {
   private static let deletes = TopicSettings.remoteLogDeleteOnDisable.name
 
   static let command: Command = Command(
-    "untier", summary: "Turn tiering off after `log download`, and keep every record",
+    "untier", summary: "Disable tiered storage after `log download`, keeping every record",
     discussion: """
-      Changes nothing unless every replica runs, and has all its records on its disk. Then it removes the topics'
-      settings for tiered storage, which a cluster without a bucket would refuse. The backup goes on.
+      Changes nothing unless every replica is running and has all its records on local disk. It then removes the
+      topics' tiered storage settings, which a cluster without a bucket would reject. The S3 backup continues.
       """,
     options: [topic.spec] + NodeCommands.options,
     examples: [Example("streamsocial bucket untier --topic posts", "the disks keep all of posts from now on")]

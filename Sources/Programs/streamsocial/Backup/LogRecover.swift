@@ -14,11 +14,11 @@ enum LogRecover {
   private static let saveTo = Option.text("save-to", "FILE", help: "The new file; by default recovered.jsonl")
 
   static let command: Command = Command(
-    "recover", summary: "Save a topic's records that were set aside, so that you can write them again",
+    "recover", summary: "Export a topic's quarantined records, so that you can produce them again",
     discussion: """
-      A bucket sets records aside that all replicas have lost, that belong to an abandoned history, or that no manifest
-      explains. Other records may have their offsets by now, so they come back as new ones. The command only reads,
-      and the nodes may run.
+      Records in the bucket are quarantined (set aside) if all replicas have lost them, if they belong to an abandoned
+      lineage, or if no manifest lists them. Their offsets may have been reused, so they get new ones. The command is
+      read-only, and works while the nodes run.
       """,
     positionals: [Topics.name],
     options: [

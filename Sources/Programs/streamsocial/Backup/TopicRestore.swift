@@ -10,7 +10,7 @@ struct TopicRestore {
     help: "Replicas of each partition (default: as many as the saved topic had)")
 
   static let command: Command = Command(
-    "restore", summary: "Create a topic from a file of `topics save`",
+    "restore", summary: "Create a topic from a file written by `topics save`",
     discussion: """
       Checks the whole file first. The new topic gets the saved partitions and settings, and each record keeps its
       partition, order, timestamp and headers. Offsets start from 0. If the saved retention would delete records at
@@ -20,7 +20,7 @@ struct TopicRestore {
     options: [Topics.config.spec, replicationFactor.spec] + SharedOptions.connection + [SharedOptions.output.spec],
     examples: [
       Example("streamsocial topics restore posts-again posts.jsonl", "with the saved settings"),
-      Example("streamsocial topics restore old-posts posts.jsonl -c retention.ms=-1", "keeps the records for ever"),
+      Example("streamsocial topics restore old-posts posts.jsonl -c retention.ms=-1", "with unlimited retention"),
     ]
   ) { arguments in
     try await TopicRestore(arguments: arguments).run()

@@ -10,7 +10,7 @@ import Social
 /// `streamsocial topics save`: writes a topic to a file, whole or not at all.
 enum TopicSave {
   static let command: Command = Command(
-    "save", summary: "Save a topic's settings and records in a file",
+    "save", summary: "Back up a topic's settings and records to a file",
     discussion: """
       The file has every record that was acknowledged before the command began, except those of aborted transactions.
       Open transactions hold later records back, so the command waits up to --timeout for them. Each transaction is
@@ -19,7 +19,7 @@ enum TopicSave {
       """,
     positionals: [Topics.name, Positional("FILE", help: "The new file", kind: .path)],
     options: SharedOptions.connection + [SharedOptions.output.spec],
-    examples: [Example("streamsocial topics save posts posts.jsonl", "while clients go on writing")]
+    examples: [Example("streamsocial topics save posts posts.jsonl", "while clients keep writing")]
   ) { arguments in
     let (name, path) = (arguments.positionals[0], arguments.positionals[1])
     let disk = PosixFileSystem()

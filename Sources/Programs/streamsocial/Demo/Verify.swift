@@ -11,11 +11,12 @@ import Synchronization
 /// `streamsocial verify`: checks the consumers' results against the log.
 enum Verify {
   static let command: Command = Command(
-    "verify", summary: "Compare the consumers' results with the log",
+    "verify", summary: "Verify the materialized views (results) against the log",
     discussion: """
-      Reads the platform's topics from their start, computes with separate code what each table should contain, and
-      compares. Consumers and users can continue, because each result is compared with the log up to its own offset.
-      Needs memory for the largest partition, about 1 KB an event, and with a database for all counts. Exit code 11: there are differences.
+      Reads the platform's topics from the beginning, recomputes each table with independent code, and compares. The
+      platform can keep running, because each view is compared up to its own offset. Needs about 1 KB of memory per
+      event of the largest partition, and with PostgreSQL also memory for all counts. Exit code 11: there are
+      differences.
       """,
     options: [SharedOptions.bootstrapServers.spec, SharedOptions.output.spec] + SharedOptions.platform,
     examples: [

@@ -6,7 +6,7 @@ import KafkaClient
 /// `streamsocial groups …`: lists, describes, configures, rewinds and deletes consumer groups and share groups.
 enum ConsumerGroups {
   static let command: Command = Command(
-    "groups", aliases: ["group"], summary: "List, describe, configure, rewind and delete consumer groups and share groups",
+    "groups", aliases: ["group"], summary: "Manage consumer groups and share groups: lag, offset reset and settings",
     examples: [
       Example("streamsocial groups list", "all groups"),
       Example("streamsocial groups describe readers", "members, offsets and lag"),
@@ -48,7 +48,7 @@ enum ConsumerGroups {
   }
 
   static let describe: Command = Command(
-    "describe", aliases: ["desc"], summary: "Show members, committed offsets and lag of groups", positionals: [groups],
+    "describe", aliases: ["desc"], summary: "Show members, committed offsets and consumer lag", positionals: [groups],
     options: SharedOptions.connection + [SharedOptions.output.spec],
     examples: [
       Example("streamsocial groups describe readers", "its lag, and which member reads which partition"),
@@ -72,7 +72,7 @@ enum ConsumerGroups {
   }
 
   static let delete: Command = Command(
-    "delete", aliases: ["rm", "remove"], summary: "Delete groups and their offsets; rejected while they have members",
+    "delete", aliases: ["rm", "remove"], summary: "Delete inactive groups and their offsets",
     positionals: [groups],
     options: SharedOptions.connection,
     examples: [Example("streamsocial groups delete readers", "if used again, the group starts from the beginning")]

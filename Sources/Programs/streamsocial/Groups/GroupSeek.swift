@@ -15,10 +15,10 @@ enum GroupSeek {
   static let dryRun = Option.flag("dry-run", help: "Only show what would change")
 
   static let command: Command = Command(
-    "seek", summary: "Set where a group continues to read; rejected while it has members",
+    "seek", summary: "Reset the offsets of an inactive group",
     discussion: """
-      If an offset does not exist, the nearest one that exists is used. A share group gets all records from there on,
-      also those that it had finished.
+      The group must have no members. An offset that is out of range is replaced by the nearest valid one. A share
+      group receives all records from there on, including those that it had acknowledged.
       """,
     positionals: [ConsumerGroups.group],
     options: [to.spec, topics.spec, share.spec, dryRun.spec] + SharedOptions.connection + [SharedOptions.output.spec],

@@ -8,10 +8,10 @@ import Wire
 /// `streamsocial nodes accept-loss`: lets partitions begin again whose only replica was on a lost disk.
 enum AcceptLoss {
   static let discard = Option.flag(
-    "discard", help: "Give the records up. Without this, the command only lists the partitions")
+    "discard", help: "Accept the data loss. Without this, the command only lists the partitions")
 
   static let command: Command = Command(
-    "accept-loss", summary: "Let partitions begin again, after the disk with their only replica is lost",
+    "accept-loss", summary: "Bring partitions back online after their only replica is lost",
     discussion: """
       If a broker starts with an empty disk, the partitions that only it had stay offline, because the old disk may only be
       unmounted. With --discard they get back what a bucket has of them, and otherwise begin again at offset 0, without

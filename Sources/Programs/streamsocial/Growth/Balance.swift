@@ -7,23 +7,23 @@ import Wire
 
 /// `streamsocial balance`: shows and steers the moves of replicas.
 enum Balance {
-  static let wait = Option.flag("wait", help: "Show the progress until nothing moves any more")
+  static let wait = Option.flag("wait", help: "Show the progress until all reassignments are complete")
   static let throttle = Option.integer(
     "throttle", "MB/S", in: 1...1_000_000, default: 50, showsDefault: false,
-    help: "Set how fast each broker may send, and receive, old records for moves. It is 50 at first")
+    help: "Set each broker's replication throttle for reassignments (initially 50)")
 
   static let command: Command = Command(
-    "balance", summary: "Show the moves of replicas, or turn balancing on or off",
+    "balance", summary: "Show partition reassignments, or turn automatic balancing on or off",
     discussion: """
-      The cluster evens out replicas and leaders by itself: when a broker has joined, and when one is 10 % from the mean.
-      `on` also makes it look at once. To keep a topic where it is, give it the setting streamsocial.balance=false.
+      The cluster balances replicas and leaders automatically when a broker joins, and when one is 10 % from the mean.
+      `on` also starts a check immediately. To exclude a topic, give it the setting streamsocial.balance=false.
       """,
     positionals: [Positional("SWITCH", help: "on or off", kind: .choice(["on", "off"]), optional: true)],
     options: [wait.spec, throttle.spec] + NodeCommands.options,
     examples: [
-      Example("streamsocial balance", "the moves under way, and the time left"),
+      Example("streamsocial balance", "the reassignments in progress, and the time left"),
       Example("streamsocial balance on --wait", "lets an upgraded cluster balance itself, and waits for the end"),
-      Example("streamsocial balance --throttle 200", "moves faster from now on"),
+      Example("streamsocial balance --throttle 200", "raises the throttle"),
     ]
   ) { arguments in
     var settings: [(name: String, value: String?)] = []

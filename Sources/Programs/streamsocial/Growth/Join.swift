@@ -8,18 +8,18 @@ import Wire
 enum Join {
   static let roles = Option.choice(
     "roles", LocalNode.Roles.allCases.map(\.rawValue), default: "broker",
-    help: "A controller stands by until `voters add` gives it a vote")
-  static let rack = Option.text("rack", "NAME", help: "A partition's replicas go to different racks")
+    help: "A controller is an observer until `voters add` makes it a voter")
+  static let rack = Option.text("rack", "NAME", help: "The broker.rack, for rack-aware replica placement")
   static let directory = Option.text(
     "data-dir", "DIR", default: "streamsocial-node", kind: .directory, help: "The node's settings and data")
   static let config = Option.text(
     "config", "FILE", kind: .path, help: "Where the settings go (default: server.properties in --data-dir)")
   static let host = Option.text(
-    "host", "HOST", help: "The name by which others reach this machine (default: its address on the way to the cluster)"
+    "host", "HOST", help: "The advertised host name (default: the local address that reaches the cluster)"
   )
   static let port = Option.integer(
     "port", in: 1...65_000, default: 0, showsDefault: false,
-    help: "The first of its ports, which follow one another (default: those of the other brokers, if they are free)")
+    help: "The first of its consecutive ports (default: those of the other brokers, if they are free)")
   static let id = Option.integer(
     "node-id", "ID", in: 0...1_000_000_000, default: 0, showsDefault: false,
     help: "An id that the cluster never had, or one from `nodes admit` (default: the next one)")
@@ -31,11 +31,11 @@ enum Join {
   static let noStart = Option.flag("no-start", help: "Only write the settings, for a service manager to start the node")
 
   static let command: Command = Command(
-    "join", summary: "Make this machine a node of a running cluster",
+    "join", summary: "Add this machine to a running cluster as a broker or controller",
     discussion: """
-      Reserves an id, takes the settings of a running broker, and runs the node in the foreground. The cluster then moves
-      a share of its replicas here. Run the same command to start the node again. A secure cluster needs an
-      administrator's login in --command-config.
+      Reserves a node id, copies the configuration of a running broker, and runs the node in the foreground. The
+      cluster then reassigns some replicas to it. Run the same command to restart the node. A secure cluster needs
+      administrator credentials in --command-config.
       """,
     positionals: [Positional("HOST:PORT", help: "Any broker of the cluster")],
     options: [
@@ -89,12 +89,12 @@ enum Join {
     switch error as? BrokerError {
     case nil: error
     case .refused(.clusterAuthorizationFailed, _):
-      ClusterError(.notPossible, "only an administrator may add a node. Put such a login into --command-config")
+      ClusterError(.notPossible, "only an administrator may add a node. Put such credentials into --command-config")
     case .refused, .unsupported: ClusterError(.refused, "cannot join: \(error)")
     default:
       ClusterError(
         .environment,
-        "cannot join: \(error). Is a broker running there? If it requires TLS or a login: --command-config FILE")
+        "cannot join: \(error). Is a broker running there? If it requires TLS or SASL: --command-config FILE")
     }
   }
 

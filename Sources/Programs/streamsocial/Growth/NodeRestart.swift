@@ -17,15 +17,15 @@ struct NodeRestart {
     "run", "COMMAND", help: "A shell command that restarts the node {id} on {host} (default: each node restarts itself)"
   )
   static let outage = Option.flag(
-    "allow-outage", help: "Go on even if a topic or the quorum has no replica to spare, however long one waits")
+    "allow-outage", help: "Continue even if a topic or the quorum has too few replicas to stay available")
   static let patience = Option.seconds(
     "wait-limit", default: 600, help: "How long each node may take to be back in sync")
 
   static let command: Command = Command(
-    "restart", summary: "Restart all nodes, or the named ones, one by one",
+    "restart", summary: "Perform a rolling restart of all nodes, or of the named ones",
     discussion: """
-      A node stops only if all its partitions keep min.insync.replicas, and the quorum its majority. The active controller
-      goes last. A node that restarts itself reads its program and its settings again, so this is also an upgrade.
+      A node stops only if its partitions keep min.insync.replicas and the quorum keeps its majority. The active
+      controller goes last. A node reloads its binary and configuration, so this also completes a rolling upgrade.
       """,
     positionals: [Positional("ID", help: "The nodes (default: all that run)", optional: true, repeats: true)],
     options: [run.spec, outage.spec, patience.spec] + NodeCommands.options,

@@ -9,10 +9,10 @@ import Wire
 /// `streamsocial nodes …`: the brokers and controllers of a cluster.
 enum Nodes {
   static let command: Command = Command(
-    "nodes", summary: "List, add, remove and restart brokers and controllers",
+    "nodes", summary: "List, add, decommission and restart brokers and controllers",
     examples: [
       Example("streamsocial nodes list", "roles, racks and loads"),
-      Example("streamsocial nodes remove 2", "moves everything off node 2, and ends it"),
+      Example("streamsocial nodes remove 2", "decommissions node 2"),
     ],
     subcommands: [list, add, remove, keep, admit, NodeRestart.command, AcceptLoss.command])
 
@@ -74,10 +74,11 @@ enum Nodes {
   static let fewerRacks = Option.flag(
     "allow-fewer-racks", help: "Even if partitions end up in fewer racks, or on fewer machines")
   static let remove: Command = Command(
-    "remove", summary: "Move everything off nodes, living or dead, and remove them",
+    "remove", summary: "Decommission running or dead nodes, reassigning their replicas",
     discussion: """
-      Checks first that the other brokers can take the replicas. A node then hands over its replicas and its vote, and
-      stops. Its id stays barred until `nodes admit`. Ctrl-C ends only the waiting; `nodes keep` takes the removal back.
+      First checks that the other brokers can take the replicas. Each node then hands over its replicas, leaves the
+      quorum, and stops. Its id is blocked until `nodes admit`. Ctrl-C only stops waiting; `nodes keep` cancels the
+      removal.
       """,
     positionals: [ids], options: [noWait.spec, fewerRacks.spec] + NodeCommands.options,
     examples: [Example("streamsocial nodes remove 4 5 6", "three nodes together, so that no replica moves twice")]
@@ -151,7 +152,8 @@ enum Nodes {
   }
 
   static let keep: Command = Command(
-    "keep", summary: "Take back a removal that is not complete", positionals: [ids], options: NodeCommands.options,
+    "keep", summary: "Cancel a decommission that is still in progress", positionals: [ids],
+    options: NodeCommands.options,
     examples: [Example("streamsocial nodes keep 4", "node 4 stays, and gets its share again")]
   ) { arguments in
     let commands = try NodeCommands(arguments)
@@ -162,10 +164,10 @@ enum Nodes {
   }
 
   static let admit: Command = Command(
-    "admit", summary: "Let nodes with these ids join, even if they were removed before",
+    "admit", summary: "Allow the ids of decommissioned nodes to be reused",
     discussion: """
-      For ids that come from a pod's index or a disk's number. A removed node's certificate gets its rights back, so do
-      this only if that machine is gone or still yours. Nodes that are members already stay as they are.
+      For ids derived from a pod's index or a disk's number. The removed node's certificate becomes authorized again,
+      so do this only if that machine is gone or still yours. Current members are not affected.
       """,
     positionals: [ids], options: NodeCommands.options,
     examples: [Example("streamsocial nodes admit 4", "a new node 4 may start, with an empty log.dirs")]

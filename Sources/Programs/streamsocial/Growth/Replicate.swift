@@ -17,11 +17,11 @@ struct Replicate {
 
   static let factor = Option.integer(
     "factor", "N", in: 1...100, default: 3, showsDefault: false,
-    help: "Replicas of each partition (default: 3, or fewer if there are fewer brokers)")
+    help: "The replication factor (default: 3, or the number of brokers if that is less)")
   static let dryRun = Option.flag("dry-run", help: "Only show what would change")
 
   static let command: Command = Command(
-    "replicate", summary: "Give topics more replicas, after brokers have joined",
+    "replicate", summary: "Increase the replication factor of topics",
     discussion: """
       Adds replicas while clients write, waits until they are in sync, and then raises min.insync.replicas to half of
       them, rounded up. Without names, it does this for all topics, also internal ones, and for topics that are created
@@ -30,7 +30,7 @@ struct Replicate {
     positionals: [Positional("TOPIC", help: "Only these topics", kind: .topic, optional: true, repeats: true)],
     options: [factor.spec, dryRun.spec] + NodeCommands.options,
     examples: [
-      Example("streamsocial replicate", "three replicas of everything, of which two must have each write"),
+      Example("streamsocial replicate", "replication factor 3 and min.insync.replicas=2 for all topics"),
       Example("streamsocial replicate payments --factor 5 --dry-run", "what five replicas of one topic would take"),
     ]
   ) { arguments in

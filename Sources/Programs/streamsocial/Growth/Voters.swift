@@ -7,12 +7,13 @@ import Wire
 /// `streamsocial voters …`: which controllers elect the active one (KIP-853).
 enum Voters {
   static let command: Command = Command(
-    "voters", summary: "List, add, remove and replace the quorum's voters",
+    "voters", summary: "Manage the voters of the KRaft controller quorum",
     discussion: """
-      A new voter must run as a controller: see `join --roles`. A broker that `up` runs is restarted as one. After the
-      first change, the voters are in the metadata, and controller.quorum.voters no longer counts.
+      A new voter must have the controller role: see `join --roles`. A broker that `up` runs is restarted with it.
+      After the first change, the voters are stored in the metadata, and controller.quorum.voters no longer defines
+      them.
       """,
-    examples: [Example("streamsocial voters replace 1 4", "node 4 gets a vote, and then node 1 loses its own")],
+    examples: [Example("streamsocial voters replace 1 4", "adds node 4 to the quorum, and then removes node 1")],
     subcommands: [list, add, remove, replace])
 
   static let list: Command = Command(
@@ -21,18 +22,20 @@ enum Voters {
   ) { arguments in try await change(arguments, adding: nil, removing: nil) }
 
   static let add: Command = Command(
-    "add", summary: "Give a controller a vote", positionals: [Positional("ID", help: "The node")],
+    "add", summary: "Add a controller to the quorum", positionals: [Positional("ID", help: "The node")],
     options: NodeCommands.options, examples: [Example("streamsocial voters add 4", "one more voter")]
   ) { arguments in try await change(arguments, adding: 0, removing: nil) }
 
   static let remove: Command = Command(
-    "remove", summary: "Take a node's vote, even if it is dead", positionals: [Positional("ID", help: "The node")],
-    options: NodeCommands.options, examples: [Example("streamsocial voters remove 1", "node 1 stays, without a vote")]
+    "remove", summary: "Remove a running or dead voter from the quorum",
+    positionals: [Positional("ID", help: "The node")],
+    options: NodeCommands.options,
+    examples: [Example("streamsocial voters remove 1", "node 1 stays in the cluster as an observer")]
   ) { arguments in try await change(arguments, adding: nil, removing: 0) }
 
   static let replace: Command = Command(
-    "replace", summary: "Give a node's vote to another one",
-    positionals: [Positional("OLD", help: "The voter, living or dead"), Positional("NEW", help: "Its successor")],
+    "replace", summary: "Replace one voter with another",
+    positionals: [Positional("OLD", help: "The voter, running or dead"), Positional("NEW", help: "Its successor")],
     options: NodeCommands.options, examples: [Example("streamsocial voters replace 1 4", "node 4 instead of node 1")]
   ) { arguments in try await change(arguments, adding: 1, removing: 0) }
 

@@ -11,10 +11,11 @@ enum AsideCommand {
     "limit", short: "n", in: 1...10_000, default: 20, help: "How many of the newest to show of each partition")
 
   static let command: Command = Command(
-    "aside", summary: "Show the events that consumers have set aside, with the reasons",
+    "aside", summary: "Show quarantined events, and why the consumers rejected them",
     discussion: """
-      A record is set aside if it is no valid event, or is in the wrong partition. Users never see it. Correct its
-      producer, and send it again. Consumers keep the first 4 KiB of the newest 10,000 records of each partition.
+      A record is quarantined (set aside) if it is not a valid event, or is in the wrong partition. Users never see
+      it. Fix its producer, and send it again. Consumers keep the first 4 KiB of the newest 10,000 such records per
+      partition.
       """,
     options: SharedOptions.platform + [limit.spec, SharedOptions.output.spec],
     examples: [

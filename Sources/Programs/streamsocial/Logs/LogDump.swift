@@ -10,7 +10,7 @@ enum LogDump {
   static let records = Option.flag("records", short: "r", help: "Also print the records")
 
   static let command: Command = Command(
-    "log", summary: "Print, check and repair a broker's files",
+    "log", summary: "Dump, check and repair a broker's log segments",
     examples: [
       Example("streamsocial log dump .streamsocial/broker-1/data/posts-0", "the batches of this partition")
     ],

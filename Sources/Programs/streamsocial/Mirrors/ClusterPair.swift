@@ -37,7 +37,7 @@ struct ClusterPair {
 extension Coverage {
   var contents: String {
     let count = MirrorSession.count
-    return "\(count(topics, "topic")), the offsets of \(count(groups, "group")), and \(count(rights, "right"))"
+    return "\(count(topics, "topic")), the offsets of \(count(groups, "group")), and \(count(rights, "ACL"))"
   }
 
   static let whatRepeats = "Finished records above a start come again, and delivery counts begin anew."

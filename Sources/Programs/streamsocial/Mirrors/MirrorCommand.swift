@@ -11,25 +11,25 @@ import Wire
 /// `streamsocial mirror …`: copies of another cluster with the same offsets.
 enum MirrorCommand {
   static let command: Command = Command(
-    "mirror", summary: "Follow another cluster with the same offsets, and take over from it",
-    discussion: "Run these commands against the cluster that has the copy.",
+    "mirror", summary: "Replicate another cluster with the same offsets, for disaster recovery or migration",
+    discussion: "Run these commands against the target cluster, which has the mirror topics.",
     examples: [
-      Example("streamsocial mirror create east --from east-1:9092", "copies east, and keeps following it"),
-      Example("streamsocial mirror switch east", "takes over without losing anything"),
-      Example("streamsocial mirror promote east", "takes over because east is gone"),
+      Example("streamsocial mirror create east --from east-1:9092", "replicates east continuously"),
+      Example("streamsocial mirror switch east", "a planned switchover, without data loss"),
+      Example("streamsocial mirror promote east", "a failover after east is lost"),
     ],
     subcommands: [
       MirrorCreation.command, status, MirrorVerification.command, MirrorSwitch.command, MirrorPromotion.command, delete,
     ])
 
-  static let waits = Option.flag("wait", help: "Wait until the mirror follows, for at most --timeout")
+  static let waits = Option.flag("wait", help: "Wait until the mirror has caught up, for at most --timeout")
 
   static let status: Command = Command(
     "status", aliases: ["list"], summary: "Show the state and lag of mirrors",
     discussion: "Exit code 10: a mirror is stopped or disconnected.",
     positionals: [Positional("NAME", help: "Only this mirror", optional: true)],
     options: [waits.spec] + MirrorSession.options,
-    examples: [Example("streamsocial mirror status east", "how far it is behind, and what needs you")]
+    examples: [Example("streamsocial mirror status east", "its replication lag and errors")]
   ) { arguments in
     let session = try MirrorSession(arguments)
     let isOne = !session.name.isEmpty
@@ -86,7 +86,7 @@ enum MirrorCommand {
     if status.needsLogin {
       let words =
         "mirror create \(status.name) --from \(Shell.word(status.servers)) --source-config FILE_FOR_THE_SOURCE"
-      lines.append("To give it a login: \(place.command(words))")
+      lines.append("To give it credentials: \(place.command(words))")
     }
     if let row = status.partitions.first(where: { $0.trouble == .deleted }) {
       lines.append("To delete the copy, too: \(place.command("topics delete \(row.topic)"))")
@@ -102,7 +102,8 @@ enum MirrorCommand {
   }
 
   static let delete: Command = Command(
-    "delete", summary: "Forget a promoted mirror and its login. Its topics stay", positionals: [MirrorSession.mirror],
+    "delete", summary: "Delete a promoted mirror and its credentials, keeping its topics",
+    positionals: [MirrorSession.mirror],
     options: MirrorSession.options,
     examples: [Example("streamsocial mirror delete east", "after `switch` or `promote`")]
   ) { arguments in

@@ -19,18 +19,18 @@ enum MirrorCreation {
   static let groups = Option.repeated("group", "PATTERN", help: "Copy only these groups' offsets")
   static let rejoins = Option.flag(
     "rejoin", help: "Make existing topics read-only, and save the records that only they have")
-  static let discards = Option.flag("discard", help: "With --rejoin: give up those records after saving them")
+  static let discards = Option.flag("discard", help: "With --rejoin: delete those records after saving them")
   static let quick = Option.flag("quick", help: "With --rejoin: compare only the newest records of each partition")
   static let keepsDeleted = Option.flag("keep-deleted", help: "With --rejoin: copy back topics that were deleted here")
   static let file = Option.text(
     "save-to", "FILE", default: "diverged.jsonl", kind: .path, help: "Where --rejoin saves records")
 
   static let command: Command = Command(
-    "create", summary: "Copy another Kafka cluster with the same offsets, and keep following it",
+    "create", summary: "Start replicating another Kafka cluster, preserving offsets",
     discussion: """
-      The brokers copy records, topics, settings, rights and groups' offsets. Clients can read the copies, but not write
-      to them. The login is stored on every node. Repeat the command to change the address, the login or the filters.
-      Exit code 10: --rejoin has saved records, and waits for --discard.
+      The brokers replicate records, topics, settings, ACLs and consumer group offsets. Mirror topics are read-only.
+      The credentials are stored on every node. Repeat the command to change the address, the credentials or the
+      filters. Exit code 10: --rejoin has saved diverged records, and waits for --discard.
       """,
     positionals: [MirrorSession.mirror],
     options: [
@@ -38,8 +38,10 @@ enum MirrorCreation {
       file.spec, quick.spec, keepsDeleted.spec,
     ] + MirrorSession.options,
     examples: [
-      Example("streamsocial mirror create east --from east-1:9092 --source-config east.properties", "with a login"),
-      Example("streamsocial mirror create west --from west-1:9092 --rejoin -b east-1:9092", "after a promotion"),
+      Example(
+        "streamsocial mirror create east --from east-1:9092 --source-config east.properties", "with authentication"),
+      Example(
+        "streamsocial mirror create west --from west-1:9092 --rejoin -b east-1:9092", "a failback after a promotion"),
     ], run: run)
 
   @Sendable private static func run(_ arguments: Arguments) async throws -> ExitCode {
@@ -102,10 +104,10 @@ enum MirrorCreation {
       if status.word == .disconnected {
         return "the mirror is stored, but this cluster's brokers do not reach \(status.servers); their logs say why"
       }
-      if status.needsLogin, WallClock.milliseconds < began + 5000 { return "the brokers are trying the login" }
+      if status.needsLogin, WallClock.milliseconds < began + 5000 { return "the brokers are trying the credentials" }
       if status.topicsCopiedAt ?? -1 < began { return status.troubles.isEmpty ? "topics are being created" : nil }
       let isCopied = status.groupsCopiedAt != nil && status.rightsCopiedAt != nil
-      return isCopied || WallClock.milliseconds >= began + 3000 ? nil : "offsets and rights are being copied"
+      return isCopied || WallClock.milliseconds >= began + 3000 ? nil : "offsets and ACLs are being copied"
     }
     let users = enrolment.missingUsers
     let coverage = enrolment.coverage

@@ -11,7 +11,7 @@ import Wire
 /// `streamsocial mirror promote`.
 enum MirrorPromotion {
   static let command: Command = Command(
-    "promote", summary: "Take writes at once, because the source is gone",
+    "promote", summary: "Fail over to this cluster after the source is lost",
     discussion: """
       Records that were not copied yet stay at the source, and open transactions are aborted. If the source still runs,
       use `mirror switch`, which loses nothing.
@@ -63,8 +63,8 @@ enum MirrorPromotion {
     let times = [status.groupsCopiedAt, status.rightsCopiedAt].map { $0.map(MirrorSession.time) ?? "an unknown time" }
     return ["Promoted. \(status.completeness(despite: outcome.troubles)) \(later)"] + outcome.troubles.map { "- \($0)" }
       + [
-        "That covers the records of \(MirrorSession.count(status.topicCount, "topic")) that the mirror's login could see. "
-          + "Groups' offsets were last copied at \(times[0]), and rights at \(times[1])."
+        "That covers the records of \(MirrorSession.count(status.topicCount, "topic")) that the mirror's principal could see. "
+          + "Groups' offsets were last copied at \(times[0]), and ACLs at \(times[1])."
       ]
   }
 

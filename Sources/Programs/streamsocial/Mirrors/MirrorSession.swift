@@ -19,7 +19,7 @@ struct MirrorSession {
   static let options = SharedOptions.connection + [SharedOptions.output.spec]
   static let mirror = Positional("NAME", help: "The mirror's name, usually that of its source")
   static let sourceConfig = Option.text(
-    "source-config", "FILE", kind: .path, help: "Client properties for the source: encryption and login")
+    "source-config", "FILE", kind: .path, help: "Client properties for the source: TLS and SASL")
 
   init(_ arguments: Arguments) throws {
     self.arguments = arguments
@@ -49,7 +49,7 @@ struct MirrorSession {
     return found
   }
 
-  /// The mirrors whose source needs TLS or a login. Brokers tell only that such a setting exists. Empty if this login
+  /// The mirrors whose source needs TLS or SASL. Brokers tell only that such a setting exists. Empty if this login
   /// may not read the settings.
   func mirrorsWithLogin() async -> Set<String> {
     let settings = try? await cluster.ask { try $0.catalog.settings(of: .cluster) }
@@ -57,7 +57,7 @@ struct MirrorSession {
     return Set(fields.filter { $0.field == .login }.map(\.mirror))
   }
 
-  /// Whether this command reaches its cluster with TLS or a login.
+  /// Whether this command reaches its cluster with TLS or SASL.
   static var isSecure: Bool {
     let own = ClientSecurity.ofThisProcess
     return own.isEncrypted || own.credentials != nil || own.usesTokens
@@ -75,7 +75,7 @@ struct MirrorSession {
       let link = try await source.connect()
       return (source, ClusterPair.Member(link: link) { ClusterPlace.servers(servers).command($0) + login })
     } catch {
-      let hint = arguments.has(Self.sourceConfig) ? "" : ". If it requires TLS or a login, add --source-config FILE"
+      let hint = arguments.has(Self.sourceConfig) ? "" : ". If it requires TLS or SASL, add --source-config FILE"
       throw ClusterError(.environment, "the source does not answer: \(error)\(hint)")
     }
   }
@@ -167,6 +167,6 @@ extension MirrorStatus {
   var contents: String {
     let count = MirrorSession.count
     let groups = knownGroupCount.map { count($0, "group") } ?? "an unknown number of groups"
-    return "\(count(topicCount, "topic")), \(groups) and \(count(rightCount, "right"))"
+    return "\(count(topicCount, "topic")), \(groups) and \(count(rightCount, "ACL"))"
   }
 }

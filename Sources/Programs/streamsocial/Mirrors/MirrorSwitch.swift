@@ -12,10 +12,10 @@ import Wire
 /// `streamsocial mirror switch`: a `Switchover`, and then a `Rejoin` of the source.
 enum MirrorSwitch {
   static let reverseName = "successor"
-  static let aborts = Option.flag("abort", help: "Take back a switch that is not complete")
+  static let aborts = Option.flag("abort", help: "Roll back an incomplete switchover")
   static let writersStopped = Option.flag(
     "writers-stopped", help: "For a source that cannot be made read-only: nobody writes to it")
-  static let keepsDeleted = Option.flag("keep-deleted", help: "Keep the copies of topics that the source has deleted")
+  static let keepsDeleted = Option.flag("keep-deleted", help: "Keep mirror topics that the source has deleted")
   static let quick = Option.flag("quick", help: "Compare only the newest records of each partition")
   static let noReverse = Option.flag(
     "no-reverse", help: "Leave the source read-only, and do not let it follow this cluster")
@@ -25,16 +25,16 @@ enum MirrorSwitch {
     "reverse-from", "HOST:PORT,…", help: "This cluster as the source reaches it (default: as you do)")
   static let configThere = Option.text(
     "reverse-config", "FILE", kind: .path,
-    help: "The source's login to this cluster. Required if this cluster has logins or TLS")
+    help: "The source's client properties for this cluster. Required if this cluster uses TLS or SASL")
 
   static let command: Command = Command(
-    "switch", summary: "Take over from a running source without losing anything",
+    "switch", summary: "Switch over from a running source without data loss",
     discussion: """
-      Compares all records while writers go on. Then it makes the source read-only, waits for its last records,
-      transactions and offsets, and takes writes here. A source of ours then follows this cluster. If a wait takes longer
-      than --timeout, the source takes writes again.
-      --source-config needs the right to read and alter the source's topics (Apache Kafka: to alter its rights).
-      Exit code 11: the source has taken records since the switch. 10: it does not follow yet.
+      Compares all records while producers keep writing. It then makes the source read-only, waits for its last
+      records, transactions and offsets, and accepts writes here. A StreamSocial source then mirrors this cluster. If
+      a wait exceeds --timeout, the source accepts writes again. --source-config needs permission to read and alter
+      the source's topics (Apache Kafka: to alter its ACLs). Exit code 11: the source has accepted records since the
+      switchover. 10: it does not mirror this cluster yet.
       """,
     positionals: [MirrorSession.mirror],
     options: [
@@ -108,7 +108,7 @@ enum MirrorSwitch {
     }
     lines += naming("These groups already run here, so they keep their own offsets", outcome.localGroups)
     lines += naming("The source did not have these topics", outcome.localTopics)
-    lines += naming("The source did not have these rights", outcome.localRights.map(\.summary))
+    lines += naming("The source did not have these ACLs", outcome.localRights.map(\.summary))
     return lines + MirrorSession.notes(outcome.notes)
   }
 
@@ -141,7 +141,7 @@ enum MirrorSwitch {
       reverse.login = try ClientSecurity.portable(file: arguments[Self.configThere])
     } else if MirrorSession.isSecure {
       throw UsageError(
-        "the source needs a login to follow this cluster: add --reverse-config FILE, or --no-reverse",
+        "the source needs credentials to follow this cluster: add --reverse-config FILE, or --no-reverse",
         path: arguments.path)
     }
     return reverse

@@ -10,7 +10,7 @@ enum MirrorVerification {
   static let quick = Option.flag("quick", help: "Compare only the newest records of each partition")
 
   static let command: Command = Command(
-    "verify", summary: "Compare a mirror's records, offsets and rights with its source's",
+    "verify", summary: "Compare a mirror's records, offsets and ACLs with the source",
     discussion: """
       Reads every record in both clusters, and changes nothing. Writers may go on. After a switch or a promotion, it also
       finds records that only the source has. --timeout limits each wait, not the whole comparison.
@@ -18,7 +18,7 @@ enum MirrorVerification {
       """,
     positionals: [MirrorSession.mirror],
     options: [MirrorSession.sourceConfig.spec, quick.spec] + MirrorSession.options,
-    examples: [Example("streamsocial mirror verify east", "before you rely on the copy, or delete its source")],
+    examples: [Example("streamsocial mirror verify east", "before you rely on the mirror, or delete its source")],
     run: run)
 
   @Sendable private static func run(_ arguments: Arguments) async throws -> ExitCode {
@@ -40,9 +40,9 @@ enum MirrorVerification {
     let shorter = outcome.shorterPartitions.map(\.description)
     lines += MirrorSession.naming("The source still has old records that were deleted here in", shorter)
     lines += MirrorSession.naming("These groups run, so their offsets were not compared", outcome.runningGroups)
-    lines += MirrorSession.naming("Only this cluster has these rights", outcome.localRights.map(\.summary))
+    lines += MirrorSession.naming("Only this cluster has these ACLs", outcome.localRights.map(\.summary))
     if !definition.state.isCopying {
-      lines.append("The mirror has ended, so groups' offsets and rights were not compared.")
+      lines.append("The mirror has ended, so groups' offsets and ACLs were not compared.")
     } else if !differences.isEmpty {
       let words = "mirror create \(session.name) --from \(Shell.word(definition.servers)) --rejoin"
       lines.append("If records differ, this saves them and copies the source's: \(pair.here.command(words))")

@@ -14,7 +14,7 @@ enum DashboardCommand {
     "token-file", "FILE", default: "", kind: .path, help: "A file with the token that visitors need")
 
   static let command: Command = Command(
-    "dashboard", summary: "Watch any Kafka cluster in the browser",
+    "dashboard", summary: "Monitor any Kafka cluster in the browser",
     discussion: """
       Serves http://127.0.0.1:8080 and its API (docs/reference/dashboard-api.md). It checks the cluster once a second,
       using only Kafka's protocol, and writes one test event a second through every broker (unless --no-canary). It is

@@ -12,10 +12,10 @@ import Synchronization
 
 /// `streamsocial top`: shows a cluster's health in the terminal, once a second.
 enum Top {
-  static let once = Option.flag("once", help: "Print one snapshot and end; writes no test events")
+  static let once = Option.flag("once", help: "Print one snapshot and exit; writes no canary events")
 
   static let command: Command = Command(
-    "top", summary: "Watch a cluster in the terminal: health, brokers, alerts and groups",
+    "top", summary: "Monitor a cluster in the terminal: health, brokers, alerts and consumer lag",
     discussion: """
       q or Ctrl-C ends it. If the output is not a terminal, it prints one line a second. With --output json it prints
       one object a second (the model of /api/v1/model, and the alerts). With --once, the exit code is 10 unless the

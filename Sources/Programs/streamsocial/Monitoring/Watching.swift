@@ -33,8 +33,8 @@ enum Watching {
   }
 
   static let metricsURLs = Option.repeated(
-    "metrics-url", "ID=URL", kind: .keyValue, help: "A broker's metrics page, http://host:port/metrics")
-  static let noCanary = Option.flag("no-canary", help: "Write no test events; then it is unknown how long writes take")
+    "metrics-url", "ID=URL", kind: .keyValue, help: "A broker's Prometheus endpoint, http://host:port/metrics")
+  static let noCanary = Option.flag("no-canary", help: "Write no canary events; produce latency is then unknown")
 
   static let options: [OptionSpec] = [metricsURLs.spec, noCanary.spec, PlatformWatch.gateways.spec]
 

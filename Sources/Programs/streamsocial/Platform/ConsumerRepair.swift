@@ -12,11 +12,11 @@ enum ConsumerRepair {
     "CONSUMER", help: consumers.joined(separator: ", "), kind: .choice(consumers))
 
   static let rebuild: Command = Command(
-    "rebuild", summary: "Rebuild a consumer's results from the log",
+    "rebuild", summary: "Rebuild a consumer's materialized views from the log",
     discussion: """
-      The consumer begins within some seconds, or at its next start. Queries use the old results until the new ones
-      have reached the current end of the log. The command first reads the log. If it was cut or compacted, the results
-      are the only copy of some events, and the command refuses. --partial-log gives these results up for good.
+      The consumer begins within seconds, or at its next start. Queries use the old views until the new ones have
+      caught up. The command first reads the log, and refuses if it was truncated or compacted, because some events
+      then exist only in the views. --partial-log discards those events permanently.
       """,
     positionals: [consumer],
     options: [ResultOptions.partialLog.spec, SharedOptions.bootstrapServers.spec] + SharedOptions.platform,
@@ -64,7 +64,7 @@ enum ConsumerRepair {
   }
 
   static let skip: Command = Command(
-    "skip", summary: "Skip a record that crashes a consumer again and again",
+    "skip", summary: "Skip a poison record that keeps crashing a consumer",
     discussion: """
       Use this if the consumer's process ends each time with the same last lines in its log. The record stays in the
       topic, and a copy goes to the table `aside` of the results.

@@ -8,9 +8,10 @@ import Sinks
 /// `streamsocial results`: what a platform has in its database.
 enum ResultsCommand {
   static let command: Command = Command(
-    "results", summary: "Show a platform's database: its servers, the generations of results, and all processes",
+    "results", summary: "Show the platform's PostgreSQL servers, materialized views and processes",
     discussion: """
-      A rebuild or an upgrade fills a new generation of a consumer's results. Readers use the old one until it is ready.
+      A rebuild or an upgrade fills a new generation of a consumer's materialized views (results). Readers use the old
+      generation until the new one is ready.
       """,
     options: [SharedOptions.output.spec] + SharedOptions.platform,
     examples: [Example("streamsocial results --database postgresql://social@db1,db2/social", "from any machine")]

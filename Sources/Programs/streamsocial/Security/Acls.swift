@@ -7,16 +7,15 @@ import Security
 /// `streamsocial acls …`: who may do what.
 enum Acls {
   static let command: Command = Command(
-    "acls", summary: "List, add and remove access control entries",
+    "acls", summary: "List, add and remove ACLs for authorization",
     discussion: """
-      Entries have an effect only if the brokers have an authorizer (authorizer.class.name), as with `up --secure`. An
-      entry that denies outweighs all entries that allow. A user who may read, write, delete or alter something may also
-      describe it.
+      ACLs are enforced only if the brokers have an authorizer (authorizer.class.name), as with `up --secure`. A deny
+      ACL overrides all allow ACLs. Read, write, delete and alter each imply describe.
       """,
     examples: [
       Example("streamsocial acls allow ada write --topic posts", "ada may write to posts"),
       Example("streamsocial acls allow ada read --topic posts --group readers", "ada may read posts as a member of the group readers"),
-      Example("streamsocial acls list", "shows all entries"),
+      Example("streamsocial acls list", "shows all ACLs"),
     ],
     subcommands: [allow, deny, remove, list])
 
@@ -88,7 +87,7 @@ enum Acls {
   private static func refuseDenial(of principal: String, by admin: Admin, _ arguments: Arguments) async throws {
     guard let superUsers = try await admin.superUsers(timeout: SharedOptions.patience(arguments)) else {
       return Terminal.printError(
-        "warning: the brokers do not show super.users to this login. If that names \(principal), no denial applies")
+        "warning: the brokers do not show super.users to this principal. If that names \(principal), no denial applies")
     }
     guard superUsers.contains(where: { "\($0)" == principal }) else { return }
     throw neverApplies("\(principal) is in the brokers' super.users; remove it there, and restart them", arguments)
@@ -111,14 +110,14 @@ enum Acls {
   // MARK: commands
 
   static let allow: Command = adding(
-    .allow, "allow", "Let a user do something",
+    .allow, "allow", "Add ACLs that allow operations",
     examples: [
-      Example("streamsocial acls allow ada read write --topic posts", "two entries"),
+      Example("streamsocial acls allow ada read write --topic posts", "two ACLs"),
       Example(
         "streamsocial acls allow ada read --topic 'logs-*' --group '*'", "all topics whose names begin with logs-"),
     ])
   static let deny: Command = adding(
-    .deny, "deny", "Forbid a user to do something, even if another entry allows it",
+    .deny, "deny", "Add ACLs that deny operations, overriding any that allow them",
     examples: [Example("streamsocial acls deny eve all --topic '*'", "eve sees no topic")])
 
   private static func adding(
@@ -142,7 +141,7 @@ enum Acls {
   }
 
   static let remove: Command = Command(
-    "remove", summary: "Remove entries, whether they allow or deny", positionals: [user, operation],
+    "remove", summary: "Remove allow and deny ACLs", positionals: [user, operation],
     options: resources + SharedOptions.connection,
     examples: [
       Example("streamsocial acls remove ada write --topic posts", "undoes `acls allow ada write --topic posts`")
@@ -162,8 +161,8 @@ enum Acls {
   }
 
   static let list: Command = Command(
-    "list", summary: "List all entries", options: SharedOptions.connection + [SharedOptions.output.spec],
-    examples: [Example("streamsocial acls list", "one line for each entry")]
+    "list", summary: "List all ACLs", options: SharedOptions.connection + [SharedOptions.output.spec],
+    examples: [Example("streamsocial acls list", "one line for each ACL")]
   ) { arguments in
     let entries = try await SharedOptions.connect(arguments).acls(timeout: SharedOptions.patience(arguments))
     for entry in entries {

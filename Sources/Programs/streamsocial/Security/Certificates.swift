@@ -11,10 +11,10 @@ enum Certificates {
     "first-node", in: 0...1_000_000, default: 1, help: "The node id of the first host")
 
   static let command: Command = Command(
-    "certificates", summary: "Create TLS certificates for brokers on several machines",
+    "certificates", summary: "Create a CA and node certificates for TLS and mTLS",
     discussion: """
-      Writes a file for each node, with its certificate and private key, and creates an authority for them if DIR has
-      none. Run it again to replace certificates before they expire, or to add nodes.
+      Writes a file for each node, with its certificate and private key, and creates a certificate authority (CA) if
+      DIR has none. Run it again to renew certificates before they expire, or to add nodes.
       """,
     positionals: [hosts], options: [directory.spec, firstNode.spec],
     examples: [
@@ -32,8 +32,8 @@ enum Certificates {
       try certificates.issue(node: node, hosts: names, to: file)
       table.add([file, "certificate and private key of node \(node), \(names.joined(separator: ", "))"])
     }
-    table.add([certificates.authorityFile, "the authority's certificate, for all nodes and clients"])
-    table.add([certificates.authorityKeyFile, "the authority's private key; keep it secret, and only here"])
+    table.add([certificates.authorityFile, "the CA certificate, for all nodes and clients"])
+    table.add([certificates.authorityKeyFile, "the CA's private key; keep it secret, and only here"])
     Terminal.print(table.rendered())
     return .success
   }

@@ -8,13 +8,13 @@ import Security
 /// `streamsocial users …`: who has a password.
 enum Users {
   static let command: Command = Command(
-    "users", summary: "List, create and delete users with passwords (SCRAM)",
+    "users", summary: "Manage users for SASL/SCRAM authentication",
     discussion: """
-      Listeners with SASL ask for the password, as with `up --secure`. Access control entries decide what a user may do:
-      see `streamsocial acls`.
+      SASL listeners require these passwords, as with `up --secure`. ACLs decide what a user may do: see `streamsocial
+      acls`.
       """,
     examples: [
-      Example("streamsocial users create ada", "makes a password and prints it once"),
+      Example("streamsocial users create ada", "generates a password and prints it once"),
       Example("streamsocial users list", "shows all users"),
     ],
     subcommands: [create, list, delete])
@@ -22,13 +22,13 @@ enum Users {
   static let name = Positional("NAME", help: "The user")
   static let names = Positional("NAME", help: "The users", repeats: true)
   static let fromInput = Option.flag(
-    "password-stdin", help: "Read the password from standard input instead of making one")
+    "password-stdin", help: "Read the password from standard input instead of generating one")
 
   static let create: Command = Command(
-    "create", summary: "Create a user, or give one a new password", positionals: [name],
+    "create", summary: "Create a user, or change a user's password", positionals: [name],
     options: [fromInput.spec] + SharedOptions.connection,
     examples: [
-      Example("streamsocial users create ada", "makes a password and prints it once"),
+      Example("streamsocial users create ada", "generates a password and prints it once"),
       Example("echo opensesame | streamsocial users create ada --password-stdin", "sets this password"),
     ]
   ) { arguments in
@@ -90,9 +90,9 @@ enum Users {
   }
 
   static let delete: Command = Command(
-    "delete", summary: "Delete users; their access control entries stay", positionals: [names],
+    "delete", summary: "Delete users, keeping their ACLs", positionals: [names],
     options: SharedOptions.connection,
-    examples: [Example("streamsocial users delete ada", "ada cannot log in any more")]
+    examples: [Example("streamsocial users delete ada", "ada can no longer authenticate")]
   ) { arguments in
     let admin = try await SharedOptions.connect(arguments)
     for user in try await admin.fileUsers(timeout: SharedOptions.patience(arguments))

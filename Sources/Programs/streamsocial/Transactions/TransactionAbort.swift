@@ -6,22 +6,23 @@ import Monitor
 
 /// `streamsocial transactions abort`: ends a transaction that holds readers back.
 enum TransactionAbort {
-  static let topic = Option.text("topic", short: "t", "TOPIC", kind: .topic, help: "The topic in which one hangs")
+  static let topic = Option.text("topic", short: "t", "TOPIC", kind: .topic, help: "The topic of a hanging transaction")
   static let partition = Option.integer(
     "partition", short: "p", in: 0...Int(Int32.max), default: 0, showsDefault: false, help: "Its partition")
 
   static let command: Command = Command(
-    "abort", summary: "Abort a transaction, so that the readers behind it continue",
+    "abort", summary: "Abort a transaction that blocks read_committed consumers",
     discussion: """
-      With an id, its coordinator aborts the ongoing transaction in all partitions. The producer is fenced, and must be
-      started again. With --topic and --partition, it aborts only transactions that hang there: those that no coordinator
-      knows. Readers of committed records never see the aborted ones.
+      With an id, the coordinator aborts the ongoing transaction in all partitions. The producer is fenced, and must
+      be restarted. With --topic and --partition, it aborts only hanging transactions, which no coordinator knows.
+      Consumers with read_committed never see the aborted records.
       """,
     positionals: [Positional("ID", help: "The transactional id", optional: true, aliases: ["--transactional-id"])],
     options: [topic.spec, partition.spec] + SharedOptions.connection + [SharedOptions.output.spec],
     examples: [
       Example("streamsocial transactions abort billing-1", "the ongoing transaction of this id"),
-      Example("streamsocial transactions abort --topic posts --partition 2", "what hangs in this partition"),
+      Example(
+        "streamsocial transactions abort --topic posts --partition 2", "the hanging transactions of this partition"),
     ]
   ) { arguments in
     let id = arguments.positionals.first
@@ -85,7 +86,7 @@ enum TransactionAbort {
       "its oldest transaction belongs to \(known.id), and must end in all its partitions together: "
         + place.command(AbortCommand.words(for: known.id))
     case .unknown:
-      "a coordinator may know its transaction. All coordinators must answer, and you need the right to describe all "
+      "a coordinator may know its transaction. All coordinators must answer, and you need permission to describe all "
         + "transactional ids. To see which brokers answer: \(place.command("status"))"
     }
   }

@@ -9,21 +9,21 @@ enum TransactionsCommand {
   static let command: Command = Command(
     "transactions", aliases: ["transaction", "txn"], summary: "List, describe and abort transactions",
     examples: [
-      Example("streamsocial transactions list --open", "the transactions that readers wait for"),
+      Example("streamsocial transactions list --open", "the transactions that block consumers"),
       Example("streamsocial transactions describe billing-1", "its state, age and partitions"),
-      Example("streamsocial transactions abort billing-1", "ends it, so that readers continue"),
+      Example("streamsocial transactions abort billing-1", "aborts it, so that consumers continue"),
     ],
     subcommands: [list, describe, TransactionAbort.command])
 
   static let onlyOpen = Option.flag("open", help: "Only transactions that are open now")
 
   static let list: Command = Command(
-    "list", aliases: ["ls"], summary: "List transactional ids, and transactions that hang",
+    "list", aliases: ["ls"], summary: "List transactional ids and hanging transactions",
     discussion: "A transaction hangs if it is open in a partition, and no coordinator knows it. It has no id.",
     options: [onlyOpen.spec] + SharedOptions.connection + [SharedOptions.output.spec],
     examples: [
       Example("streamsocial transactions list", "one line for each transactional id"),
-      Example("streamsocial transactions list --open", "only those that readers wait for"),
+      Example("streamsocial transactions list --open", "only those that block consumers"),
     ]
   ) { arguments in
     let admin = try await SharedOptions.connect(arguments)
@@ -54,7 +54,7 @@ enum TransactionsCommand {
     positionals: [Positional("ID", help: "The transactional ids", repeats: true, aliases: ["--transactional-id"])],
     options: SharedOptions.connection + [SharedOptions.output.spec],
     examples: [
-      Example("streamsocial transactions describe billing-1", "since when it is open, and where readers wait"),
+      Example("streamsocial transactions describe billing-1", "its age, and the offsets at which consumers wait"),
       Example("streamsocial transactions describe billing-1 -o json", "the same as one JSON object"),
     ]
   ) { arguments in
