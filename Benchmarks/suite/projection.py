@@ -36,16 +36,16 @@ def needs(measured: Measured, users: int) -> dict[str, float]:
     results = 365 * daily * measured[RESULT_BYTES] / 1e12
     brokers = max(COPIES, math.ceil((actions + others) / BROKER_TERABYTES))
     return {
-        "events a second, busiest hour": peak,
-        "written to the leaders then, MB/s": peak * (action_bytes + other_bytes) / 1e6,
-        "cores of the brokers then": peak * measured[BROKERS_TIME] / 1e6,
-        "cores of the gateways then": peak * measured[GATEWAY_TIME] / 1e6,
-        "cores of the consumers then": peak * measured[CONSUMERS_TIME] / 1e6,
-        "`user-actions`, kept forever, three copies, TB a year": actions,
-        f"the other topics, kept {RETENTION_DAYS} days, three copies, TB": others,
-        "the consumers' files, TB a year": results,
+        "peak events/s": peak,
+        "peak write throughput, MB/s": peak * (action_bytes + other_bytes) / 1e6,
+        "peak broker cores": peak * measured[BROKERS_TIME] / 1e6,
+        "peak gateway cores": peak * measured[GATEWAY_TIME] / 1e6,
+        "peak consumer cores": peak * measured[CONSUMERS_TIME] / 1e6,
+        "`user-actions`, kept forever, three replicas, TB a year": actions,
+        f"the other topics, kept {RETENTION_DAYS} days, three replicas, TB": others,
+        "materialized views, TB a year": results,
         f"brokers of {BROKER_TERABYTES} TB, after a year": brokers,
-        f"consumers' machines of {CONSUMER_TERABYTES} TB, after a year": math.ceil(results / CONSUMER_TERABYTES),
+        f"database machines of {CONSUMER_TERABYTES} TB, after a year": math.ceil(results / CONSUMER_TERABYTES),
     }
 
 

@@ -148,9 +148,9 @@ def test_figures_of_a_tiny_run_or_of_another_build_are_not_stored(option: str) -
 
 
 def test_the_projection_multiplies_an_event_by_the_users() -> None:
-    """A million users cause 100 million events a day. Each has 100 bytes, in three copies."""
+    """A million users cause 100 million events a day. Each has 100 bytes, in three replicas."""
     names = (projection.ACTION_BYTES, projection.OTHER_BYTES, projection.RESULT_BYTES)
     times = (projection.BROKERS_TIME, projection.GATEWAY_TIME, projection.CONSUMERS_TIME)
     needs = projection.needs(dict.fromkeys(names + times, 100) | {projection.ACTIONS_SHARE: 1}, 10**6)
-    assert needs["`user-actions`, kept forever, three copies, TB a year"] == pytest.approx(10.95)
-    assert needs["cores of the brokers then"] == pytest.approx(0.347, abs=0.001)
+    assert needs["`user-actions`, kept forever, three replicas, TB a year"] == pytest.approx(10.95)
+    assert needs["peak broker cores"] == pytest.approx(0.347, abs=0.001)

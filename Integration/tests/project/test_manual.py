@@ -4,6 +4,8 @@ import os
 import pathlib
 import re
 
+import pytest
+
 from support.paths import ROOT
 
 
@@ -21,11 +23,15 @@ def prose(page):
     return re.sub(r"^ *```.*?^ *```$", "", page.read_text(), flags=re.MULTILINE | re.DOTALL)
 
 
+def slug(heading):
+    return re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-")
+
+
 def anchors(page):
     """As GitHub makes them from the headings, and the explicit ones that keep a printed link working."""
     headings = re.findall(r"^#+ (.*)$", prose(page), re.MULTILINE)
     explicit = set(re.findall(r'<a id="([\w-]+)">', prose(page)))
-    return explicit | {re.sub(r"[^\w\- ]", "", heading.lower()).replace(" ", "-") for heading in headings}
+    return explicit | set(map(slug, headings))
 
 
 def links(page):
@@ -67,3 +73,66 @@ def test_every_page_that_code_messages_and_scripts_name_exists():
 def test_the_index_lists_every_page():
     listed = {INDEX, *(INDEX.parent / link.partition("#")[0] for link in links(INDEX))}
     assert [page for page in PAGES if INDEX.parent in page.parents and page not in listed] == []
+
+
+# What a Kafka user looks up, and a command or setting that the answer must contain.
+KAFKA_TERMS = {
+    "ACL": "acls allow",
+    "authentication": "sasl.mechanism",
+    "authorization": "authorizer.class.name",
+    "compaction": "cleanup.policy=compact",
+    "consumer group": "groups list",
+    "consumer lag": "groups describe",
+    "dead letter": "errors.deadletterqueue.topic.name",
+    "decommission": "nodes remove",
+    "disaster recovery": "mirror promote",
+    "exactly-once": "transaction",
+    "fsync": "log.flush.interval.messages=1",
+    "idempotent": "enable.idempotence",
+    "ISR": "replica.lag.time.max.ms",
+    "migration": "mirror switch",
+    "MirrorMaker": "exactly.once.source.support",
+    "mTLS": "ssl.client.auth=required",
+    "quota": "producer_byte_rate",
+    "rack awareness": "broker.rack",
+    "reassignment": "kafka-reassign-partitions.sh",
+    "rebalance": "group.protocol=consumer",
+    "replication factor": "streamsocial replicate",
+    "reset offsets": "groups seek",
+    "retention": "retention.ms",
+    "rolling upgrade": "nodes restart",
+    "SASL": "users create",
+    "schema registry": "Karapace",
+    "tiered storage": "remote.storage.enable",
+    "transactions": "transactional.id",
+    "troubleshooting": "streamsocial status",
+    "unclean leader election": "unclean.leader.election.enable",
+}
+
+
+def linked_text(link):
+    """The page, or the section of it, to which a link in the index leads."""
+    path, _, anchor = link.partition("#")
+    text = (INDEX.parent / path).read_text()
+    sections = {slug(part.partition("\n")[0]): part for part in re.split(r"^##+ ", text, flags=re.MULTILINE)}
+    return sections[anchor] if anchor else text
+
+
+@pytest.mark.parametrize("term", KAFKA_TERMS)
+def test_a_kafka_term_leads_from_the_index_to_its_answer(term):
+    entries = dict(re.findall(r"\[([^]]+)\]\(([^)]+)\)", linked_text("README.md#index")))
+    text = linked_text(entries[term])
+    assert slug(term) in slug(text)
+    assert KAFKA_TERMS[term] in text
+
+
+def test_links_that_released_programs_print_keep_working():
+    printed = """
+        guides/bucket.md#when-the-bucket-fails guides/erasure.md#your-own-readers guides/kubernetes.md
+        guides/large-machines.md guides/oauth.md#names-of-nodes guides/refusals.md guides/repair.md
+        guides/security.md#a-lost-password guides/security.md#nodes guides/standby.md guides/three-machines.md
+        reference/alerts.md reference/dashboard-api.md reference/metrics.md reference/platform-api.md
+        reference/protocol-support.md reference/settings.md reference/stores.md#keys
+        reference/stores.md#versions-and-archives
+    """
+    assert [link for link in printed.split() if not leads_somewhere(link, INDEX)] == []

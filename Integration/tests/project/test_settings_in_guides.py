@@ -47,7 +47,7 @@ def node_problems(text: str, folder: pathlib.Path) -> str:
     file = folder / "server.properties"
     file.write_text(f"{NODE}{text}log.dirs={file}/data\n")
     error = run(BROKER, "--config", file, STORE_PASSWORD="secret").error
-    known = (ROOT / "docs/reference/all-settings.md").read_text()
+    known = (ROOT / "docs/reference/settings.md").read_text().partition("\n## All settings\n")[2]
     # An unknown name may cause only a warning.
     names = [PREFIX.sub("", line).partition("=")[0] for line in text.splitlines() if "config.providers" not in line]
     unknown = " ".join(name for name in names if f"`{name}`" not in known)

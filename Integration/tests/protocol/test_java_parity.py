@@ -55,7 +55,7 @@ DIFFERENCES = {
         r"describeConfigs (CLIENT_METRICS:.*|GROUP:.*/(streams|\w+.assignment).*|BROKER:1/log.retention.ms"
         r"|TOPIC:small/(remote.*|.*replicas|segment.*ms|flush.ms|retention.ms))/synonyms.*"
     ),
-    "Rights are checked first": (
+    "Authorization precedes validation": (
         r"createTopics named without rights/__cluster_metadata"
         r"|\w+Configs (UNKNOWN:.*|.*(SET retention.ms|DELETE segment.ms|log\.\S+ x|node.id 2)) without rights"
     ),
