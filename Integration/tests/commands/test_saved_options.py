@@ -54,6 +54,7 @@ def test_broker_properties_stay_until_they_are_changed_or_removed(start_cluster)
     assert FOREVER in settings(cluster)
 
     assert "not saved" in restart(cluster, *properties("log.retention.ms=soon"), code=1)
+    assert FOREVER in settings(cluster)
     assert "Did you mean log.retention.ms" in restart(cluster, "--unset", "log.retension.ms", code=2)
     assert "changed  num.partitions=7 (was 5)" in restart(cluster, *properties("num.partitions=7"))
     assert {FOREVER, "num.partitions=7"} <= set(settings(cluster))

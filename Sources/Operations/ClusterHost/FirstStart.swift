@@ -35,7 +35,7 @@ package struct FirstStart {
 
   /// Throws if starting a node could replace the cluster with an empty one.
   func requireData() throws(ClusterError) {
-    guard !hasData, !LocalFiles.exists(marker) else { return }
+    guard !options.controllerIDs.isEmpty, !hasData, !LocalFiles.exists(marker) else { return }
     throw ClusterError(
       .environment,
       """

@@ -88,11 +88,20 @@ public final class LocalCluster: LocalService {
       try await launchNodes()
       try firstStart.finish()
     } catch {
-      // An invalid option must not break the next start, too.
-      let isRolledBack = saved != previous && handle.error == nil && (try? file.write(previous)) != nil
+      let isRolledBack = saved == previous ? false : await rollBack(to: previous)
       await stop()
       throw isRolledBack ? ClusterError(error.kind, "\(error)\nThe changes to the options were not saved.") : error
     }
+  }
+
+  /// Keeps an invalid option from breaking the next start, and the commands that read `server.properties`.
+  private func rollBack(to previous: SavedOptions) async -> Bool {
+    let nodes = options.nodes.compactMap { managed($0.id) }
+    await ManagedProcess.end(nodes)
+    guard directoryError == nil, (try? OptionsFile(of: options).write(previous)) != nil else { return false }
+    layout.withLock { $0.brokerProperties = previous.brokerProperties }
+    if FirstStart(of: options).hasData { for node in nodes { try? await node.program.prepare() } }
+    return true
   }
 
   private func launchNodes() async throws(ClusterError) {
