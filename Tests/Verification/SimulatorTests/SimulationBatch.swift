@@ -33,7 +33,14 @@ struct SimulationBatch<Simulation: SeededSimulation>: Sendable {
       return
     }
     var total: [String: Int] = [:]
-    for seed in 1...seeds {
+    var missed: [String] {
+      reaches?.filter { total[$0, default: 0] == 0 } ?? Coverage(of: Simulation.self, counts: total).gaps
+    }
+    let needsCoverage = seeds >= self.seeds
+    var seed: UInt64 = 0
+    // Any change of the code shifts the histories, so further seeds run until the coverage is reached.
+    while seed < seeds || (needsCoverage && !missed.isEmpty && seed < 3 * self.seeds + 10) {
+      seed += 1
       let outcome = Simulation(seed: seed).run()
       total.merge(outcome.counts, uniquingKeysWith: +)
       if outcome.violation != nil {
@@ -42,11 +49,10 @@ struct SimulationBatch<Simulation: SeededSimulation>: Sendable {
       }
     }
     let coverage = Coverage(of: Simulation.self, counts: total)
-    print((["\(Simulation.self), \(seeds) seeds"] + coverage.lines).joined(separator: "\n  "))
-    guard seeds >= self.seeds else { return }
-    let missed = reaches?.filter { total[$0, default: 0] == 0 } ?? coverage.gaps
+    print((["\(Simulation.self), \(seed) seeds"] + coverage.lines).joined(separator: "\n  "))
+    guard needsCoverage else { return }
     #expect(
-      missed.isEmpty, "these never happened in \(seeds) seeds: make the simulation's faults more frequent",
+      missed.isEmpty, "these never happened in \(seed) seeds: make the simulation's faults more frequent",
       sourceLocation: sourceLocation)
   }
 
