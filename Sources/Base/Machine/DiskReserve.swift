@@ -114,6 +114,7 @@ private final class ReservingFileSystem: FileSystem {
   func lastWrite(to path: String) -> Int64? { disk.lastWrite(to: path) }
   func removeDirectory(_ path: String) throws(FileError) { try disk.removeDirectory(path) }
   func syncDirectory(_ path: String) throws(FileError) { try disk.syncDirectory(path) }
+  func writeBackFileSystem(of path: String) { disk.writeBackFileSystem(of: path) }
   func startWriting(_ range: Range<Int>, of path: String) { disk.startWriting(range, of: path) }
   func load(_ range: Range<Int>, of path: String) -> Bool { disk.load(range, of: path) }
   func unload(_ range: Range<Int>, of path: String) { disk.unload(range, of: path) }

@@ -72,6 +72,8 @@ public protocol FileSystem: AnyObject {
   func unlink(_ path: String) throws(FileError)
   /// Makes creations, renames and removals in a directory durable.
   func syncDirectory(_ path: String) throws(FileError)
+  /// Writes back the whole file system that contains the path (syncfs). Best effort: it reports no errors.
+  func writeBackFileSystem(of path: String)
   /// Lets the disk begin to write a part of a file. Does not wait for it and makes nothing durable.
   func startWriting(_ range: Range<Int>, of path: String)
   /// Reads a part of a file into the system's cache, and waits until it is there. Errors are left to the next read.
@@ -120,6 +122,7 @@ extension FileSystem {
   public func serial(of path: String) -> UInt64? { nil }
   public func birth(of path: String) -> Int64? { nil }
   public func lastWrite(to path: String) -> Int64? { nil }
+  public func writeBackFileSystem(of path: String) {}
   public func startWriting(_ range: Range<Int>, of path: String) {}
 
   public func load(_ range: Range<Int>, of path: String) -> Bool { false }

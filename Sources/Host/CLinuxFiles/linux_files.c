@@ -46,7 +46,19 @@ void drop_from_cache(const char *path, int64_t position, int64_t count) {
   (void)posix_fadvise(file, position, count, POSIX_FADV_DONTNEED);
   close(file);
 }
+
+void sync_file_system(const char *path) {
+  int file = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+  if (file < 0) return;
+  (void)syncfs(file);
+  close(file);
+}
 #else
+void sync_file_system(const char *path) {
+  (void)path;
+  sync();
+}
+
 int64_t file_birth(const char *path) {
   (void)path;
   return 0;

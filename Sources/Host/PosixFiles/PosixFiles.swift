@@ -153,6 +153,8 @@ public final class PosixFileSystem: FileSystem, Sendable {
     guard fsync(descriptor) == 0 else { throw PosixCall.error("fsync", path) }
   }
 
+  public func writeBackFileSystem(of path: String) { if survivesPowerLoss { sync_file_system(path) } }
+
   public func startWriting(_ range: Range<Int>, of path: String) {
     // Without free descriptors, this must not take one that a log needs.
     guard survivesPowerLoss, !isShortOfFiles, let descriptor = try? PosixCall.open(path, O_RDONLY | O_CLOEXEC) else {

@@ -56,6 +56,7 @@ public final class MemoryFileSystem: FileSystem {
   /// all.
   private var renames: [(from: String, to: String, directory: String)] = []
   private var generation = 0
+  private var copies: UInt64 = 0
 
   public init() {}
 
@@ -74,10 +75,31 @@ public final class MemoryFileSystem: FileSystem {
     other.newFolders = newFolders
     other.entries = entries
     other.renames = renames
+    other.copies = copies
     other.losesNewFolders = losesNewFolders
     other.writesReplacements = writesReplacements
     return other
   }
+
+  /// The writeback of these files has failed, and an earlier fsync has consumed the error.
+  public func failWriteback(where isAffected: (String) -> Bool) {
+    for (path, file) in names where isAffected(path) { file.failWriteback() }
+  }
+
+  /// Replaces every file by a copy that was never synced, as `cp` or `tar` leave it.
+  public func replaceWithUnsyncedCopy() {
+    copies += 1
+    names = names.mapValues { original in
+      let file = MemoryFile()
+      original.bytes.withUnsafeBytes { file.write($0, at: 0) }
+      return file
+    }
+    durableNames = [:]
+    renames = []
+  }
+
+  /// All files have the same number, which only ``replaceWithUnsyncedCopy()`` changes.
+  public func serial(of path: String) -> UInt64? { copies }
 
   public var isShortOfFiles: Bool { false }
 
@@ -282,6 +304,8 @@ final class MemoryFile {
   var bytes: [UInt8] = []
   private var durable: [UInt8] = []
   private var dirtyPages: Set<Int> = []
+  /// Pages whose writeback has failed. They stay readable and count as clean, for every process, until written again.
+  private var lostPages: Set<Int> = []
 
   func write(_ source: UnsafeRawBufferPointer, at position: Int) {
     let end = position + source.count
@@ -305,23 +329,24 @@ final class MemoryFile {
     other.bytes = bytes
     other.durable = durable
     other.dirtyPages = dirtyPages
+    other.lostPages = lostPages
     return other
   }
 
-  /// - Parameter lost: pages that a failed sync has dropped. They stay as they are on the disk, unless written again.
-  func sync(without lost: Set<Int> = []) {
+  func sync() {
     let old = durable
     durable = bytes
-    for page in lost.subtracting(dirtyPages) {
+    lostPages.subtract(dirtyPages)
+    for page in lostPages {
       let range = page * MemoryFileSystem.pageSize..<(page + 1) * MemoryFileSystem.pageSize
       for index in range.clamped(to: durable.indices) { durable[index] = index < old.count ? old[index] : 0 }
     }
     dirtyPages.removeAll()
   }
 
-  func dropDirtyPages() -> Set<Int> {
-    defer { dirtyPages.removeAll() }
-    return dirtyPages
+  func failWriteback() {
+    lostPages.formUnion(dirtyPages)
+    dirtyPages.removeAll()
   }
 
   func crash(using random: inout RandomSource) {
@@ -345,6 +370,7 @@ final class MemoryFile {
     }
     durable = bytes
     dirtyPages.removeAll()
+    lostPages.removeAll()
   }
 
   func flipBit(at position: Int, bit: Int) {
@@ -359,7 +385,6 @@ private final class MemoryHandle: StoredFile {
   private let disk: MemoryFileSystem
   private let path: String
   private let generation: Int
-  private var lostPages: Set<Int> = []
 
   init(_ file: MemoryFile, _ disk: MemoryFileSystem, _ path: String, _ generation: Int) {
     self.file = file
@@ -403,10 +428,10 @@ private final class MemoryHandle: StoredFile {
     try disk.sync(path)
     if disk.failNextSync {
       disk.noteFailedSync()
-      lostPages.formUnion(file.dropDirtyPages())
+      file.failWriteback()
       throw FileError(.inputOutput, operation: "sync", path: path)
     }
-    if !disk.ignoresSyncs { file.sync(without: lostPages) }
+    if !disk.ignoresSyncs { file.sync() }
   }
 
   private func checkOpen(_ operation: String) throws(FileError) {

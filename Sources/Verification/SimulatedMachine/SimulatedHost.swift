@@ -214,6 +214,7 @@ private final class ProcessFiles: FileSystem {
 
   func exists(_ path: String) -> Bool { disk.exists(path) }
   func isFile(_ path: String) -> Bool { disk.isFile(path) }
+  func serial(of path: String) -> UInt64? { disk.serial(of: path) }
 
   func makeDirectory(_ path: String) throws(FileError) {
     try check(path)

@@ -47,6 +47,13 @@ final class JournalBench {
     try store.load(wallClock: 0)
   }
 
+  /// A clean shutdown.
+  func stop() {
+    run()
+    store.close(brokerEpoch: BrokerEpoch(1)) {}
+    world.run(for: .seconds(1))
+  }
+
   func cutPowerAndStart() throws {
     host.losePower()
     try start()

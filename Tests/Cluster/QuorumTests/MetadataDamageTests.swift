@@ -61,6 +61,24 @@ import Wire
     try log.flush()
   }
 
+  @Test func recordsOfAFailedFsyncAreDurableOnceTheNextStartCountsThem() throws {
+    var random = RandomSource(seed: 1)
+    let files = MemoryFileSystem()
+    try files.makeDirectory("meta")
+    let state = QuorumStateFile(path: "meta/quorum-state", files: files, voters: [BrokerID(1)])
+    let log = try open(files, state)
+    for index in 0..<30 {
+      _ = try log.append(try batch(index)[...], epoch: LeaderEpoch(1))
+      if index == 10 { try log.flush() }
+    }
+    files.failNextSync = true
+    #expect(throws: RaftLogError.self) { try log.flush() }
+
+    try open(files, state).flush()
+    files.crash(using: &random)
+    #expect(try open(files, state).endOffset == Offset(30))
+  }
+
   /// Both the log and the file that says how far it was synced are damaged. Then the voter must count as incomplete.
   @Test(arguments: 0..<100) func withoutItsMarkADamagedLogIsBelievedNothing(seed: Int) throws {
     var random = RandomSource(seed: UInt64(seed))

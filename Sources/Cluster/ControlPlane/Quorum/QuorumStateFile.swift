@@ -101,6 +101,9 @@ package struct QuorumStateFile {
     return !text.contains(place)
   }
 
+  /// Whether the file proves that it was written in this place. Apache Kafka's file and a damaged one do not.
+  package var isOriginal: Bool { soundText != nil && !isCopy }
+
   /// In nanoseconds. CephFS first reports its client's time of creation, and later its server's.
   private static let inexactness: UInt64 = 100_000_000
 

@@ -31,6 +31,7 @@ extension Node {
     try file.checkCluster()
     _ = try directory.open(
       clusterID: clusterID, nodeID: configuration.nodeID, newDirectoryID: .random(using: &random))
+    if !file.isOriginal { try directory.syncAfterCopy() }
     if !files.exists(folder) {
       try directory.createFolder(of: TopicPartition(QuorumWire.topic, PartitionID(0)), topicID: .metadataTopic)
     }

@@ -125,6 +125,7 @@ extension LogStore {
       recovery: LogRecovery(keepsGaps: true, repairs: true, isIntact: isIntact, isListed: isListed),
       now: wallClock)
     opened.openFiles = openFiles
+    try directory.syncIfCopied(opened, wasCleanShutdown: wasCleanShutdown)
     try replay.restore(opened, name: name, topic: topic, now: wallClock)
     opened.durableStart = min(opened.logStartOffset, checkpoints.offsets(in: .logStart)[name] ?? .zero)
     open[name] = opened

@@ -16,3 +16,6 @@ bool load_into_cache(const char *_Nonnull path, int64_t position, int64_t count)
 
 /// Lets the system forget its copy of these bytes, unless they have yet to be written. Does nothing on macOS.
 void drop_from_cache(const char *_Nonnull path, int64_t position, int64_t count);
+
+/// Writes back the file system that contains `path`; on macOS, all file systems. Errors are ignored.
+void sync_file_system(const char *_Nonnull path);

@@ -39,6 +39,8 @@ package struct NodeWorld: Sendable {
   var syncs = Syncs.none
   /// The probability that a look at a node includes a `PowerCutTrial`.
   var trialsOfPowerCuts = 0.02
+  /// Whether a node finally restarts on a copy of its directory that was never synced.
+  var copiesDirectory = false
   /// Whether a sync returns without making anything durable.
   package var disksIgnoreSyncs = false
   /// See `MemoryFileSystem.writesReplacements`.

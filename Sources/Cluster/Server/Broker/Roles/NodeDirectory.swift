@@ -59,6 +59,8 @@ struct NodeDirectory {
     id = try directory.open(
       clusterID: clusterID, nodeID: configuration.nodeID, newDirectoryID: .random(using: &seed)
     ).directoryID
+    // Before `quorum-state` is rewritten, which removes the evidence of a copy.
+    if !stateFile.isOriginal { try directory.syncAfterCopy() }
     let isCopy = stateFile.isCopy
     self.isCopy = isCopy
     if isCopy || (!isOwn && stateFile.exists) {
@@ -79,6 +81,8 @@ struct NodeDirectory {
       log.warn("renamed, because a folder belongs in this place", "path=\"\(obstacle)\"")
     }
     if !files.exists(metadataPath) { try directory.createFolder(of: metadataName, topicID: .metadataTopic) }
+    // The last process may have ended between a rename and the fsync of its directory.
+    if cleanEpoch == nil { for folder in [metadataPath, path] { try files.syncDirectory(folder) } }
     let newestEpoch = try stateFile.newestEpoch()
     let metadataLog = try MetadataLog(
       directory: metadataPath, files: files, wasCleanShutdown: cleanEpoch != nil, wallClock: { loop.wallClock },

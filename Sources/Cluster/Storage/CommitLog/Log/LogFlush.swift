@@ -38,8 +38,6 @@ public struct LogFlush: @unchecked Sendable {
       if let parent { try fileSystem.syncDirectory(parent) }
       return nil
     } catch {
-      // The system may keep pages that it could not write. The next start must see what the disk has.
-      if error.kind == .inputOutput { fileSystem.unload(Self.wholeFile, of: error.path) }
       return error
     }
   }

@@ -26,6 +26,7 @@ extension PartitionLog {
     try mark?.removeOlderSegments(in: directory, fileSystem)
     let opener = LogOpener(directory: directory, config: config, fileSystem: fileSystem, now: now)
     var segments = try opener.segments()
+    if !wasCleanShutdown { try opener.redirtyUnflushed(segments, recoveryPoint: recoveryPoint) }
     try opener.removeOrphans(
       beside: &segments, isDamage: recovery.repairs && (wasCleanShutdown || recovery.isIntact),
       isListed: recovery.isListed)

@@ -17,6 +17,7 @@ package struct PowerSimulation: WorldPreset {
     world.features.insert(.journal)
     world.addJournal(using: &draw)
     world.trialsOfPowerCuts = 0.04
+    world.copiesDirectory = draw.chance(0.3)
   }
 
   package static let flaws = [
@@ -31,6 +32,8 @@ package struct PowerSimulation: WorldPreset {
     NodeFlaw("followers fetch before their sync", noticedBy: losses, manyTrials),
     NodeFlaw("internal topics are not synced", noticedBy: losses) { $0.syncs = .topics },
     NodeFlaw("a failed sync is tried again", noticedBy: losses.union(["J5"])) { $0.replace(.syncFailure, every: 300) },
+    NodeFlaw("recovery trusts the page cache", noticedBy: losses),
+    NodeFlaw("a copied directory is not synced", noticedBy: losses) { $0.copiesDirectory = true },
     NodeFlaw("a checkpoint flushes no log", noticedBy: losses),
     NodeFlaw("retention leaves no durable segment", noticedBy: losses, shortSegments),
     NodeFlaw("hidden records count as flushed", noticedBy: losses),
@@ -89,6 +92,8 @@ package struct PowerCounters: SimulationCounters {
   package var replaysThatRestored = 0
   package var damagedJournals = 0
   package var staleRounds = 0
+  package var failedWritebacks = 0
+  package var copiedDirectories = 0
 
   package init() {}
 }

@@ -48,6 +48,28 @@ final class PowerWorkload: Workload {
     }
   }
 
+  func finish() throws {
+    if storm.world.copiesDirectory { try restartFromUnsyncedCopy() }
+  }
+
+  /// Stops a node, starts it on a copy of its directory, and checks what a power failure would leave.
+  private func restartFromUnsyncedCopy() throws {
+    let index = storm.anyPresent()
+    let host = storm.cluster.hosts[index]
+    guard let original = storm.cluster.nodes[index] else { return }
+    storm.keptDown.insert(index)
+    host.process?.control.submit { original.stop("its directory is copied") }
+    storm.run(for: .seconds(20)) { host.process == nil }
+    host.disk.replaceWithUnsyncedCopy()
+    storm.keptDown.remove(index)
+    storm.recover()
+    try storm.stopIfBroken()
+    guard let node = storm.cluster.nodes[index] else { return }
+    counters.copiedDirectories += 1
+    look(at: node, index)
+    try tryPowerCut(of: node, index, node.replicas.sorted { $0.id < $1.id })
+  }
+
   func count(into counters: inout WorldCounters) {
     counters.power = self.counters
     counters.power.lossesOfAll = storm.powerLossesOfAll
@@ -65,6 +87,10 @@ final class PowerWorkload: Workload {
       checkGuard(trial, index, replicas)
       if random.chance(0.1), try damageJournal(trial) { return try checkDamageIsReported(trial, index) }
       if random.chance(0.3) { try addStaleRound(trial) }
+    } else if random.chance(0.5) {
+      trial.disk.failWriteback { $0.hasSuffix(".log") }
+      counters.failedWritebacks += 1
+      if random.chance(0.5) { try trial.start(hasKeptPageCache: true) }
     }
     if !isAtOnce || random.chance(0.3), trial.interruptStart(hasKeptPageCache: !isAtOnce) {
       counters.interruptedReplays += 1

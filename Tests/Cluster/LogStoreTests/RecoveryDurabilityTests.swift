@@ -1,0 +1,46 @@
+import CommitLog
+import Machine
+import Primitives
+import SimulatedMachine
+import Testing
+
+@testable import LogStore
+
+@Test(arguments: [true, false]) func recordsSurviveAFailedFsyncARestartAndAPowerLoss(usesJournal: Bool) throws {
+  let bench = try JournalBench()
+  let log = try bench.makeLog()
+  if !usesJournal { log.config.flushMessages = .max }
+  for _ in 0..<20 { try log.add(String(repeating: "x", count: 1000)) }
+  bench.run()
+  bench.disk.failNextSync = true
+  #expect(throws: LogError.self) { try log.flush() }
+
+  try bench.start()
+  try bench.foundLog()?.flush()
+  try bench.cutPowerAndStart()
+  #expect(bench.foundLog()?.logEndOffset == Offset(20) && bench.foundLog()?.damaged == [])
+}
+
+@Test(arguments: 1...5) func aCopiedDirectorySurvivesAPowerLoss(seed: UInt64) throws {
+  let bench = try JournalBench(seed: seed)
+  try bench.makeLog().add("one", "two")
+  bench.stop()
+
+  bench.disk.replaceWithUnsyncedCopy()
+  try bench.directory.syncAfterCopy()
+  try bench.cutPowerAndStart()
+  #expect(bench.store.isWhole && bench.foundLog()?.logEndOffset == Offset(2))
+}
+
+@Test func theFsyncsOfACleanStartDoNotGrowWithItsLogs() throws {
+  let counts = try [Int32(1), 20].map { logs in
+    let bench = try JournalBench()
+    bench.disk.writtenAt = 1000
+    for index in 0..<logs { try bench.makeLog(index).add("one") }
+    bench.stop()
+    let before = bench.disk.syncCount
+    try bench.start()
+    return bench.disk.syncCount - before
+  }
+  #expect(counts[0] == counts[1])
+}
