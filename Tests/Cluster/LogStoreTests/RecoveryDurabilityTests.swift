@@ -44,3 +44,15 @@ import Testing
   }
   #expect(counts[0] == counts[1])
 }
+
+@Test(arguments: 1...10) func aPowerLossLeavesTheOldOrTheNewCheckpoint(seed: UInt64) throws {
+  let bench = try JournalBench(seed: seed)
+  let name = TopicPartition("posts", PartitionID(0))
+  try bench.directory.write(.recoveryPoint, [name: Offset(1)])
+  let draft = bench.directory.draft(.recoveryPoint, [name: Offset(2)])
+  #expect(draft.write() == nil)
+  try draft.publish()
+
+  bench.host.losePower()
+  #expect(try bench.directory.read(.recoveryPoint)[name] != nil)
+}

@@ -9,8 +9,6 @@ public struct CheckpointDraft: @unchecked Sendable {
   let path: String
   let offsets: [TopicPartition: Offset]
   let fileSystem: any FileSystem
-  /// Whether the content must outlive a power failure. The other checkpoints only save work.
-  let isSynced: Bool
 
   private var draft: String { path + ".draft" }
 
@@ -21,7 +19,8 @@ public struct CheckpointDraft: @unchecked Sendable {
         let file = try fileSystem.open(draft, create: true)
         try file.truncate(to: 0)
         try file.write(bytes: LogDirectory.text(of: offsets), at: 0)
-        if isSynced { try file.sync() }
+        // XFS may make the rename durable before the content, which would leave an empty checkpoint.
+        try file.sync()
       }
       return nil
     } catch { return error }
@@ -46,7 +45,7 @@ public struct CheckpointDraft: @unchecked Sendable {
 
 extension LogDirectory {
   public func draft(_ checkpoint: Checkpoint, _ offsets: [TopicPartition: Offset]) -> CheckpointDraft {
-    CheckpointDraft(path: path + "/" + checkpoint.rawValue, offsets: offsets, fileSystem: fileSystem, isSynced: checkpoint == .logStart)
+    CheckpointDraft(path: path + "/" + checkpoint.rawValue, offsets: offsets, fileSystem: fileSystem)
   }
 
   /// The content of a checkpoint file.
