@@ -56,3 +56,50 @@ import Testing
   bench.host.losePower()
   #expect(try bench.directory.read(.recoveryPoint)[name] != nil)
 }
+
+/// Those of `words` that are in a `-stray` folder.
+private func quarantined(_ words: [String], on bench: JournalBench) throws -> [String] {
+  let folders = try bench.directory.partitions().filter { $0.state == .stray }.map { "logs/\($0.name)" }
+  let bytes = try folders.flatMap { folder in
+    try bench.disk.list(folder).flatMap { try bench.disk.contents(of: "\(folder)/\($0)") }
+  }
+  return words.filter { bytes.contains(Array($0.utf8)) }
+}
+
+@Test(arguments: [true, false]) func validBatchesInAndBehindACorruptRoundAreQuarantined(logLacksThem: Bool) throws {
+  let bench = try JournalBench()
+  let log = try bench.makeLog()
+  let rounds = [["first"], ["corrupt", "beside"], ["behind"]]
+  for round in rounds {
+    for word in round { try log.add(word) }
+    bench.run()
+  }
+  let journal = bench.journalFiles[0]
+  let place = try #require(try bench.disk.contents(of: journal).firstRange(of: Array("corrupt".utf8)))
+  bench.disk.flipBit(of: journal, at: place.lowerBound, bit: 0)
+  if logLacksThem { try bench.directory.removeFolder(named: "posts-0") }
+
+  try bench.start()
+  #expect(Array(bench.store.quarantined.values) == (logLacksThem ? [Offset(2)..<Offset(4)] : []))
+  try bench.cutPowerAndStart()
+  #expect(try quarantined(rounds.flatMap { $0 }, on: bench) == (logLacksThem ? ["beside", "behind"] : []))
+}
+
+@Test(arguments: [true, false]) func batchesWithoutALogAreQuarantinedUnlessItWasDeleted(isDeleted: Bool) throws {
+  let bench = try JournalBench()
+  let log = try bench.makeLog()
+  log.config.flushMessages = .max
+  try log.add("old")
+  try log.flush()
+  log.config.flushMessages = 1
+  try log.add("journaled")
+  bench.run()
+  if isDeleted {
+    bench.store.remove(log, id: TopicIDPartition(postsID, PartitionID(0)), name: TopicPartition("posts", PartitionID(0)))
+  } else {
+    try bench.directory.removeFolder(named: "posts-0")
+  }
+
+  try bench.start()
+  #expect(try quarantined(["journaled"], on: bench).isEmpty == isDeleted)
+}

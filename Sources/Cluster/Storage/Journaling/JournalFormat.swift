@@ -102,6 +102,14 @@ enum JournalFormat {
     return (sequence, entries, aligned(body.endIndex))
   }
 
+  /// The entries that can still be parsed if a corrupt round begins at this position. Nothing about them is verified.
+  static func salvage(at position: Int, of file: [UInt8]) -> [JournalEntry] {
+    var reader = Reader(rest: file.dropFirst(position + roundHeaderBytes))
+    var entries: [JournalEntry] = []
+    while let entry = reader.entry(), !entry.name.topic.isEmpty { entries.append(entry) }
+    return entries
+  }
+
   private static func checksum(of salt: UInt64) -> UInt32 {
     withUnsafeBytes(of: salt.littleEndian) { CRC32C.checksum($0) }
   }

@@ -16,7 +16,9 @@ package struct JournalReplay {
   package let isNeeded: Bool
   private let folder: JournalFolder
   private var copies: [TopicPartition: LogCopies] = [:]
-  private var restored: [PartitionLog] = []
+  private var restored: [TopicPartition: PartitionLog] = [:]
+  /// Entries outside of valid rounds.
+  private var unverified: [JournalEntry] = []
 
   /// Reads the journal.
   package init(_ directory: LogDirectory, _ files: any FileSystem, wasCleanShutdown: Bool) throws(LogError) {
@@ -31,6 +33,11 @@ package struct JournalReplay {
       var last: UInt64?
       for number in numbers { try read(folder.path(of: number), after: &last) }
     } catch { throw .file(error) }
+    guard damage != nil else { return }
+    for entry in unverified where TopicName.mayHaveFolder(entry.name.topic) && entry.name.partition >= PartitionID(0) {
+      if let known = copies[entry.name]?.topic, known != entry.topic { continue }
+      copies[entry.name, default: LogCopies(topic: entry.topic)].salvage(entry)
+    }
   }
 
   /// No sound file comes near this size.
@@ -47,6 +54,7 @@ package struct JournalReplay {
     while position < file.count {
       guard let round = JournalFormat.round(at: position, of: file, salt: salt) else {
         if flaw("a damaged round ends the journal") { return }
+        unverified += JournalFormat.salvage(at: position, of: file)
         position += JournalFormat.blockBytes
         continue
       }
@@ -83,21 +91,46 @@ package struct JournalReplay {
   /// Adds the batches that a log lacks. It has just been opened.
   package mutating func restore(_ log: PartitionLog, name: TopicPartition, topic: TopicID, now: Int64) throws(LogError)
   {
-    guard let found = copies[name], found.topic == topic, !found.isEmpty else { return }
+    guard let found = copies[name], found.topic == topic else { return }
     restoredBatches += try found.restore(log, now: now)
-    restored.append(log)
+    restored[name] = log
+  }
+
+  /// Saves the batches that no log could take, for example those behind a corrupt round.
+  ///
+  /// - Parameter folders: the partition folders that the start has found.
+  package func quarantineUnused(
+    beside folders: [LogDirectory.PartitionFolder], now: Int64
+  ) throws(LogError) -> [(folder: LogDirectory.PartitionFolder, offsets: Range<Offset>)] {
+    var saved: [(folder: LogDirectory.PartitionFolder, offsets: Range<Offset>)] = []
+    let retired = folders.filter { $0.state != .live }
+    for (name, journaled) in copies.sorted(by: { $0.key < $1.key }) {
+      let log = restored[name]
+      // The node removed this log on purpose, and crashed before the journal recorded that.
+      if log == nil, retired.contains(where: { $0.topicID == journaled.topic && $0.partition.partition == name.partition }) {
+        continue
+      }
+      let unused = try journaled.missing(from: log)
+      guard let first = unused.first, let last = unused.last else { continue }
+      let stray = try folder.directory.quarantine(
+        unused.map { ($0.offsets.lowerBound, $0.bytes) }, of: name, unique: journaled.topic.low, now: now)
+      saved.append((stray, first.offsets.lowerBound..<last.offsets.upperBound))
+    }
+    return saved
   }
 
   /// Makes the logs durable, and removes the journal.
   package func finish() throws(LogError) {
     guard isNeeded else { return }
     var begun: [(log: PartitionLog, flush: LogFlush)] = []
-    for log in restored where !flaw("a replay flushes no log") {
+    if flaw("a replay flushes no log") { return try folder.remove() }
+    for (_, log) in restored.sorted(by: { $0.key < $1.key }) {
       if let flush = try log.beginFlush(.everything) { begun.append((log, flush)) }
     }
     for ((log, flush), failure) in zip(begun, LogFlush.performTogether(begun.map(\.flush))) {
       try log.finishFlush(flush, failure)
     }
+    invariant(restored.values.allSatisfy { $0.unflushedRecords <= 0 }, "the journal is removed before its logs are durable")
     try withFiles { () throws(FileError) in try folder.files.syncDirectory(folder.directory.path) }
     try folder.remove()
   }

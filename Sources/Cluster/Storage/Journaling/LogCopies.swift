@@ -7,15 +7,18 @@ import Records
 /// A batch is only added where it continues the log: at the same offset, after a record of the same epoch. Equal epochs
 /// at an offset mean equal logs up to there. So the result is a log that has existed, even if the last cut is missing.
 struct LogCopies {
-  private struct Batch {
+  struct Batch {
     /// The log's end before this batch, and the epoch of the record before that.
     let after: (offset: Offset, epoch: LeaderEpoch)
     let offsets: Range<Offset>
+    let epoch: LeaderEpoch
     let bytes: ArraySlice<UInt8>
   }
 
   let topic: TopicID
   private var batches: [Batch] = []
+  /// Batches of corrupt rounds. No checksum covers their offsets, so they are quarantined but never replayed.
+  private var salvaged: [Batch] = []
 
   init(topic: TopicID) { self.topic = topic }
 
@@ -26,16 +29,44 @@ struct LogCopies {
   mutating func add(_ entry: JournalEntry) {
     if entry.isCut {
       while let last = batches.last, last.offsets.upperBound > entry.place.offset { batches.removeLast() }
-      return
+    } else {
+      batches += Self.batches(in: entry)
     }
+  }
+
+  mutating func salvage(_ entry: JournalEntry) {
+    salvaged += Self.batches(in: entry).filter { batch in
+      batch.bytes.withUnsafeBytes { LogSlice.soundBytes($0) == $0.count }
+    }
+  }
+
+  private static func batches(in entry: JournalEntry) -> [Batch] {
+    var batches: [Batch] = []
     var after = (offset: entry.place.offset, epoch: entry.place.epoch)
     entry.batches.withUnsafeBytes { all in
       var sequence = RecordBatchSequence(all)
       while let (header, bytes) = try? sequence.next(), header.baseOffset < header.nextOffset {
         let slice = entry.batches.prefix(sequence.position).suffix(bytes.count)
-        batches.append(Batch(after: after, offsets: header.baseOffset..<header.nextOffset, bytes: slice))
+        let offsets = header.baseOffset..<header.nextOffset
+        batches.append(Batch(after: after, offsets: offsets, epoch: header.leaderEpoch, bytes: slice))
         after = (header.nextOffset, header.leaderEpoch)
       }
+    }
+    return batches
+  }
+
+  /// The batches that would be lost with the journal, by offset. Call it after ``restore(_:now:)``.
+  ///
+  /// - Parameter log: nil if the partition has no log.
+  func missing(from log: PartitionLog?) throws(LogError) -> [Batch] {
+    let all = (batches + salvaged).sorted { $0.offsets.lowerBound < $1.offsets.lowerBound }
+    guard let log, let first = all.first else { return all }
+    let gaps = try log.gaps(from: first.offsets.lowerBound)
+    return all.filter { batch in
+      guard batch.offsets.upperBound > log.logStartOffset else { return false }
+      guard batch.offsets.upperBound > log.logEndOffset else { return gaps.contains { $0.overlaps(batch.offsets) } }
+      // If the log ends in a newer epoch, a later leader has truncated this batch.
+      return batch.epoch >= log.latestEpoch ?? .none
     }
   }
 

@@ -57,7 +57,7 @@ extension LogStore {
       }
     }
     checkpoints.writeLostEnds(of: open)
-    try finish(replay)
+    try finish(replay, folders)
     let knownEnds = recoveryPoints.merging(checkpoints.highWatermarksAtStart, uniquingKeysWith: max)
     shortenedLogs = Set(knownEnds.filter { open[$0]?.logEndOffset ?? .zero < $1 }.keys)
     suspectShortenedLogs(knownEnds: knownEnds)
@@ -78,11 +78,19 @@ extension LogStore {
     if let boot, !hasKeptPageCache || !areListed, isWhole { try directory.note(boot: boot) }
   }
 
-  private func finish(_ replay: JournalReplay) throws(LogError) {
+  private func finish(_ replay: JournalReplay, _ folders: [LogDirectory.PartitionFolder]) throws(LogError) {
     if let damage = replay.damage {
       isWhole = false
       wasJournalDamaged = true
       log.warn("journal is damaged, so logs may lack their newest records", "reason=\"\(damage)\"")
+    }
+    for (folder, offsets) in try replay.quarantineUnused(beside: folders, now: wallClock) {
+      retired.strays.add(folder)
+      quarantined[folder.partition] = offsets
+      log.warn(
+        "journal records do not continue their log, and are quarantined",
+        "partition=\(folder.partition) from=\(offsets.lowerBound) to=\(offsets.upperBound) folder=\(folder.name) "
+          + "next=\"if no replica has them, save them with `streamsocial log recover --folder`\"")
     }
     try replay.finish()
     if replay.isNeeded { log.info("journal replayed", "restored_batches=\(replay.restoredBatches)") }

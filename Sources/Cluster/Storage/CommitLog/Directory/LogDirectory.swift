@@ -287,16 +287,20 @@ public final class LogDirectory {
     return digits.count == 16 ? Int64(digits, radix: 16) : nil
   }
 
-  private func rename(
-    _ partition: TopicPartition, unique: UUID128, suffix end: String, durable: Bool
-  ) throws(LogError) -> String {
+  static func name(of partition: TopicPartition, unique: UUID128, suffix end: String) -> String {
     let digits = [unique.high, unique.low].map { word in
       let digits = String(word, radix: 16)
       return String(repeating: "0", count: 16 - digits.count) + digits
     }
     // A folder's name has at most 255 bytes. Kafka also cuts off the topic's name.
     let suffix = "-\(partition.partition).\(digits.joined())\(end)"
-    let name = String(partition.topic.prefix(255 - suffix.utf8.count)) + suffix
+    return String(partition.topic.prefix(255 - suffix.utf8.count)) + suffix
+  }
+
+  private func rename(
+    _ partition: TopicPartition, unique: UUID128, suffix: String, durable: Bool
+  ) throws(LogError) -> String {
+    let name = Self.name(of: partition, unique: unique, suffix: suffix)
     let from = folder(of: partition)
     let parent = path
     try io { () throws(FileError) in
