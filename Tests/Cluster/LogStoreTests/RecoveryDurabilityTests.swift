@@ -103,3 +103,11 @@ private func quarantined(_ words: [String], on bench: JournalBench) throws -> [S
   try bench.start()
   #expect(try quarantined(["journaled"], on: bench).isEmpty == isDeleted)
 }
+
+/// NFS cannot remove a folder while a deleted file in it is open.
+@Test func aCleanStopClosesTheJournalFiles() throws {
+  let bench = try JournalBench()
+  try bench.makeLog().add("one")
+  bench.stop()
+  #expect(bench.disk.openFiles == 0 && !bench.disk.exists(bench.folder))
+}

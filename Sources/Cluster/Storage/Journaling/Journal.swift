@@ -2,23 +2,22 @@ import CommitLog
 import Machine
 import Primitives
 
-/// A node's journal: makes the appends of all logs with `flush.messages=1` durable with one sync.
+/// A write-ahead log shared by a broker's partitions. Group commit makes their appends durable with one fsync.
 ///
-/// The logs write their own files as always, and nobody reads the journal while the node runs. Appends are copied into a
-/// ``JournalRound``, and another thread writes and syncs one round after the other. When a file is large or old, the
-/// next one takes its place, and a ``JournalCheckpoint`` frees it. So there are at most two. After a crash,
-/// ``JournalReplay`` adds to the logs what they lack.
+/// Logs with `flush.messages=1` write their segments as usual, and also add each append to a ``JournalRound``. Another
+/// thread commits one round at a time. When the active file is large or old, the journal rotates to a new one, and a
+/// ``JournalCheckpoint`` deletes the old one, so there are at most two. Only ``JournalReplay`` reads them, after a crash.
 ///
-/// An append that the journal does not take waits for a flush of its own log. It belongs to the data loop.
+/// An append that the journal declines waits for an fsync of its own log. The journal belongs to the data loop.
 package final class Journal: LogJournal {
   /// The bounds of a journal's disk space and memory, and so of the time of a replay.
   package struct Limits {
     /// A file takes no appends beyond this size. Its checkpoint begins at three quarters of it.
     var fileBytes: Int
-    /// A checkpoint begins when a file's first copy is this old.
+    /// A checkpoint begins when a file's first entry is this old.
     var age: TimeSpan
-    /// The same if somebody waits for the checkpoint.
-    var hurriedAge: TimeSpan { min(age, .seconds(2)) }
+    /// The same if a checkpoint was requested.
+    var ageOnRequest: TimeSpan { min(age, .seconds(2)) }
     /// A round takes no appends beyond this size. There are two.
     var roundBytes = 4 << 20
     /// A larger append is not worth writing twice.
@@ -30,18 +29,34 @@ package final class Journal: LogJournal {
     }
   }
 
-  /// What the loop knows about the file that gets the rounds.
-  private struct Current {
+  /// The file that rounds are appended to.
+  private struct ActiveFile {
     let file: JournalFile
     var bytes = 0
     var rounds = 0
-    /// The logs with copies in it.
+    /// The logs with entries in it.
     var logs: [PartitionLog] = []
     /// When it got its first entry.
     var usedSince: Instant?
   }
 
-  private enum Upkeep {
+  private enum Lifecycle {
+    /// The first round creates the folder.
+    case new
+    case open
+    case closed
+    case failed
+  }
+
+  /// Two rounds alternate: one is filled while the other is written.
+  private enum Writer {
+    case idle(spare: JournalRound)
+    /// A commit is attempted at the end of this turn.
+    case scheduled(spare: JournalRound)
+    case writing(file: Int64)
+  }
+
+  private enum Rotation {
     case none
     /// Another thread creates the next file.
     case preparing
@@ -52,9 +67,9 @@ package final class Journal: LogJournal {
 
   /// Called when a round is durable, with the time at which its write began.
   package var roundEnded: ((Instant) -> Void)?
-  /// Called when the logs' recovery points have passed the copies of a file.
+  /// Called when the logs' recovery points have passed the entries of a file.
   package var checkpointEnded: (() -> Void)?
-  /// Called after a failed write or sync. The node must end: a second sync could succeed although bytes were lost.
+  /// Called after a failed write or fsync. The node must stop: a second fsync could succeed although bytes were lost.
   package var failed: ((LogError) -> Void)?
 
   private let folder: JournalFolder
@@ -63,33 +78,30 @@ package final class Journal: LogJournal {
   private let atEndOfTurn: (@escaping () -> Void) -> Void
   private var random: RandomSource
   // Each append uses the properties that are marked `@exclusivity(unchecked)`. A change of them runs no other code.
-  @exclusivity(unchecked) private var current: Current
+  @exclusivity(unchecked) private var current: ActiveFile
   @exclusivity(unchecked) private var filling = JournalRound()
-  /// The other round. Nil while it is being written.
-  @exclusivity(unchecked) private var spare: JournalRound? = JournalRound()
-  /// The number of the file that a round is being written to.
-  private var busyFile: Int64?
+  @exclusivity(unchecked) private var writer = Writer.idle(spare: JournalRound())
+  @exclusivity(unchecked) private var lifecycle = Lifecycle.new
+  private var rotation = Rotation.none
   private var sequence: UInt64 = 0
-  private var isScheduled = false
-  /// Whether the round that is being filled must begin as soon as it can.
+  /// Whether the round that is being filled must be committed without lingering.
   @exclusivity(unchecked) private var isDue = false
-  /// Until then, another follower's append is likely to come soon.
-  @exclusivity(unchecked) private var isBusyUntil = Instant.zero
+  /// Until then, another follower append is likely to arrive soon.
+  @exclusivity(unchecked) private var busyUntil = Instant.zero
   private var timer: (any Timer)?
   private var timedWork: (() -> Void)?
-  /// Whether the first round has made the folder.
-  private var hasFolder = false
-  private var upkeep = Upkeep.none
-  private var isHurried = false
-  /// After a failure or `close`, nothing begins any more.
-  private var hasEnded = false
-  private var hasFailed = false
+  private var isCheckpointRequested = false
+  /// The file whose checkpoint `close` has cancelled.
+  private var abandonedFile: JournalFile?
   private var whenIdle: (() -> Void)?
 
-  /// How long a leader's appends may wait for a follower's round. The loop's timer rounds it up.
-  private static let patience = TimeSpan.milliseconds(1)
+  /// How long a leader's appends may wait to share a round with a follower's. The loop's timer rounds it up.
+  private static let linger = TimeSpan.milliseconds(1)
   /// The node is busy if its followers' appends are less than this apart.
   private static let busyGap = TimeSpan.milliseconds(3)
+
+  private var hasEnded: Bool { lifecycle == .closed || lifecycle == .failed }
+  private var fileBeingWritten: Int64? { if case .writing(let number) = writer { number } else { nil } }
 
   package init(
     _ directory: LogDirectory, _ files: any FileSystem, _ limits: Limits, loop: any Loop, random: RandomSource,
@@ -100,12 +112,12 @@ package final class Journal: LogJournal {
     self.loop = loop
     self.random = random
     self.atEndOfTurn = atEndOfTurn
-    current = Current(file: JournalFile(number: 1, salt: self.random.next()))
+    current = ActiveFile(file: JournalFile(number: 1, salt: self.random.next()))
   }
 
   // MARK: Entries
 
-  package func copy(_ batches: UnsafeRawBufferPointer, of log: PartitionLog, endingAt end: Offset) -> Bool {
+  package func append(_ batches: UnsafeRawBufferPointer, of log: PartitionLog, endingAt end: Offset) -> Bool {
     let size = filling.size + batches.count
     guard batches.count <= limits.appendBytes, size <= limits.roundBytes, current.bytes + size <= limits.fileBytes,
       let owner = log.owner, !hasEnded
@@ -113,25 +125,25 @@ package final class Journal: LogJournal {
     if log.cover.label.isEmpty { log.cover.label = JournalFormat.label(owner.topic, owner.name) }
     var place = JournalEntry.Place(offset: log.logEndOffset)
     if log.logStartOffset < place.offset { place.epoch = log.epochs.epoch(at: place.offset - 1) ?? .none }
-    if log.cover.newestFile?.number != current.file.number { hold(log, from: place.offset) }
+    if log.cover.newestFile?.number != current.file.number { pin(log, from: place.offset) }
     filling.add(batches, endingAt: end, of: log, place)
-    beginSoon()
+    scheduleCommit()
     return true
   }
 
-  /// A cut is taken even if the file is full. There cannot be more cuts than copies.
-  package func cut(_ log: PartitionLog, to offset: Offset) {
-    hold(log, from: offset)
+  /// A truncation is accepted even if the file is full. There cannot be more truncations than appends.
+  package func recordTruncation(of log: PartitionLog, to offset: Offset) {
+    pin(log, from: offset)
     filling.add(UnsafeRawBufferPointer(start: nil, count: 0), endingAt: nil, of: log, .init(offset: offset))
     // No retention will ask for the records of a log that is gone.
-    if offset == .zero { hurry() }
-    beginSoon()
+    if offset == .zero { requestCheckpoint() }
+    scheduleCommit()
   }
 
-  package func hurry() { isHurried = true }
+  package func requestCheckpoint() { isCheckpointRequested = true }
 
   /// Notes that the current file has entries of a log from `offset` on.
-  private func hold(_ log: PartitionLog, from offset: Offset) {
+  private func pin(_ log: PartitionLog, from offset: Offset) {
     log.cover.heldFrom = min(log.cover.heldFrom ?? offset, offset)
     if let newest = log.cover.newestFile, newest.number == current.file.number {
       log.cover.newestFile?.heldFrom = min(newest.heldFrom, offset)
@@ -144,44 +156,45 @@ package final class Journal: LogJournal {
 
   // MARK: Rounds
 
-  /// Call it after a follower's append, because the leader waits for its sync.
+  /// Call it after a follower's append, because the leader waits for its fsync.
   ///
-  /// A leader's own copy is needed only when its followers have answered. A round of its own would cost processor time,
+  /// A leader's own fsync is needed only when its followers have answered. A round of its own would cost CPU time,
   /// and make this node's followers wait. So under load, it goes with their next round.
   package func followerWaits() {
     isDue = true
-    isBusyUntil = loop.wokenAt + Self.busyGap
-    beginSoon()
+    busyUntil = loop.wokenAt + Self.busyGap
+    scheduleCommit()
   }
 
   /// At the end of the turn, so that all of its appends share a round.
-  private func beginSoon() {
-    guard !isScheduled, spare != nil else { return }
-    isScheduled = true
-    atEndOfTurn { self.beginWhenDue() }
+  private func scheduleCommit() {
+    guard case .idle(let spare) = writer else { return }
+    writer = .scheduled(spare: spare)
+    atEndOfTurn { self.commitIfDue() }
   }
 
-  private func beginWhenDue() {
-    isScheduled = false
-    guard !hasEnded, !filling.isEmpty, let empty = spare else { return }
-    guard isDue || loop.wokenAt >= isBusyUntil else { return awaitFollower() }
+  private func commitIfDue() {
+    guard case .scheduled(let spare) = writer else { preconditionFailure("only one journal write may be in flight") }
+    writer = .idle(spare: spare)
+    guard !hasEnded, !filling.isEmpty else { return }
+    guard isDue || loop.wokenAt >= busyUntil else { return lingerForFollower() }
     isDue = false
     if timedWork.take() != nil { timer?.stop() }
     let round = filling
-    filling = empty
-    spare = nil
+    invariant(spare.isEmpty, "a round is reused before it was acknowledged")
+    filling = spare
     sequence += 1
     current.bytes += JournalFormat.aligned(round.size)
     current.rounds += 1
     write(round, to: current.file, since: loop.now)
-    useNextFile()
+    rotateIfPrepared()
   }
 
-  private func awaitFollower() {
+  private func lingerForFollower() {
     guard timedWork == nil else { return }
-    after(Self.patience) {
+    after(Self.linger) {
       self.isDue = true
-      self.beginSoon()
+      self.scheduleCommit()
     }
   }
 
@@ -192,20 +205,19 @@ package final class Journal: LogJournal {
   }
 
   private func write(_ round: JournalRound, to file: JournalFile, since began: Instant) {
-    busyFile = file.number
+    writer = .writing(file: file.number)
     loop.offloadAlone { [folder, sequence] in
       round.write(to: file, in: folder, sequence: sequence)
     } then: { failure in
       if failure?.isShortOfFiles == true, !self.hasEnded {
         return self.after(.milliseconds(50)) { self.write(round, to: file, since: began) }
       }
-      self.busyFile = nil
+      self.writer = .idle(spare: round)
       if let failure { self.fail(failure) }
       guard !self.hasEnded else { return self.endIfIdle() }
-      self.hasFolder = true
+      self.lifecycle = .open
       round.finish()
-      self.spare = round
-      if !self.filling.isEmpty { self.beginSoon() }
+      if !self.filling.isEmpty { self.scheduleCommit() }
       self.roundEnded?(began)
       self.tick(at: self.loop.wokenAt)
     }
@@ -215,76 +227,76 @@ package final class Journal: LogJournal {
 
   /// Must be called regularly.
   package func tick(at now: Instant) {
-    guard let since = current.usedSince, hasFolder, !hasEnded else { return }
-    switch upkeep {
+    guard let since = current.usedSince, lifecycle == .open else { return }
+    switch rotation {
     case .none:
-      let isOld = now - since >= (isHurried ? limits.hurriedAge : limits.age)
+      let isOld = now - since >= (isCheckpointRequested ? limits.ageOnRequest : limits.age)
       if isOld || current.bytes >= limits.fileBytes / 4 * 3 { prepareNextFile() }
     case .checkpoint(let checkpoint):
-      if isHurried || current.bytes >= limits.fileBytes / 4 { checkpoint.isUrgent = true }
+      if isCheckpointRequested || current.bytes >= limits.fileBytes / 4 { checkpoint.isUrgent = true }
     case .preparing, .prepared: break
     }
   }
 
   /// The next file gets as many zeros as the current one has needed, unless its rounds are large or the disk is short.
   private func prepareNextFile() {
-    upkeep = .preparing
+    rotation = .preparing
     let next = JournalFile(number: current.file.number + 1, salt: random.next())
     let wanted = current.bytes < current.rounds * JournalFile.largeRoundBytes ? current.bytes : 0
     loop.offload { [folder] in
       let hasRoom = folder.files.space(at: folder.path).map { $0.freeBytes > 1 << 30 } ?? true
       return Result { () throws(FileError) in try next.create(in: folder, zeros: hasRoom ? wanted : 0) }
     } then: { result in
-      self.upkeep = .none
+      self.rotation = .none
       if case .failure(let error) = result, error.kind != .tooManyOpenFiles { self.fail(.file(error)) }
+      if case .success = result { self.rotation = .prepared(next) }
       guard !self.hasEnded else { return self.endIfIdle() }
-      if case .success = result { self.upkeep = .prepared(next) }
-      self.useNextFile()
+      self.rotateIfPrepared()
     }
   }
 
-  /// Lets a prepared file take the current one's place, and begins that one's checkpoint.
-  private func useNextFile() {
-    guard case .prepared(let next) = upkeep, filling.isEmpty else { return }
+  /// Switches to the prepared file, and starts the checkpoint of the previous one.
+  private func rotateIfPrepared() {
+    guard case .prepared(let next) = rotation, filling.isEmpty else { return }
     let old = current
-    current = Current(file: next)
+    current = ActiveFile(file: next)
     let checkpoint = JournalCheckpoint(of: old.file, logs: old.logs, in: folder, on: loop)
-    checkpoint.isUrgent = isHurried
-    isHurried = false
-    upkeep = .checkpoint(checkpoint)
+    checkpoint.isUrgent = isCheckpointRequested
+    isCheckpointRequested = false
+    rotation = .checkpoint(checkpoint)
     checkpoint.run {
-      self.busyFile == old.file.number
+      self.fileBeingWritten == old.file.number
     } done: { failure in
-      self.upkeep = .none
+      if self.hasEnded { self.abandonedFile = old.file }
+      self.rotation = .none
       if let failure { self.fail(failure) }
       guard !self.hasEnded else { return self.endIfIdle() }
       self.checkpointEnded?()
     }
   }
 
-  // MARK: The end
+  // MARK: Shutdown
 
   private func fail(_ error: LogError) {
-    hasFailed = true
-    guard !hasEnded else { return }
-    hasEnded = true
-    failed?(error)
+    let wasRunning = !hasEnded
+    lifecycle = .failed
+    if wasRunning { failed?(error) }
   }
 
   /// Takes no more entries, and calls `done` when no other thread works for it any more.
   package func close(then done: @escaping () -> Void) {
-    hasEnded = true
+    if lifecycle != .failed { lifecycle = .closed }
     whenIdle = done
-    if case .checkpoint(let checkpoint) = upkeep { checkpoint.cancel() }
+    if case .checkpoint(let checkpoint) = rotation { checkpoint.cancel() }
     endIfIdle()
   }
 
   private func endIfIdle() {
-    switch upkeep {
+    switch rotation {
     case .preparing, .checkpoint: return
     case .none, .prepared: break
     }
-    guard busyFile == nil, let done = whenIdle else { return }
+    guard fileBeingWritten == nil, let done = whenIdle else { return }
     whenIdle = nil
     timer.take()?.close()
     done()
@@ -292,7 +304,14 @@ package final class Journal: LogJournal {
 
   /// Removes the journal from the disk. Call it after `close`, once every log is durable.
   package func remove() throws(LogError) {
-    if hasFailed { throw .failed }
+    if lifecycle == .failed { throw .failed }
+    invariant(lifecycle == .closed && fileBeingWritten == nil, "the journal is removed while it is in use")
+    for log in current.logs where log.owner != nil {
+      invariant(log.recoveryPoint >= log.cover.end, "the journal is removed before \(log.directory) is durable")
+    }
+    current.file.close()
+    abandonedFile?.close()
+    if case .prepared(let next) = rotation { next.close() }
     try folder.remove()
   }
 
@@ -300,8 +319,8 @@ package final class Journal: LogJournal {
   package func release() {
     timer.take()?.close()
     timedWork = nil
-    if case .checkpoint(let checkpoint) = upkeep { checkpoint.release() }
-    upkeep = .none
+    if case .checkpoint(let checkpoint) = rotation { checkpoint.release() }
+    rotation = .none
     current.logs = []
     filling = JournalRound()
     roundEnded = nil

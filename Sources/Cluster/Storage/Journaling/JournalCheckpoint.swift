@@ -2,32 +2,39 @@ import CommitLog
 import Machine
 import Primitives
 
-/// Frees a file of the journal: flushes the logs that have copies in it, and then deletes it.
+/// A write-ahead log checkpoint: flushes the logs that have entries in a journal file, and then deletes the file.
 ///
 /// Rounds wait for the same disk, so it flushes a few logs at a time, with pauses. It belongs to the data loop.
 final class JournalCheckpoint {
   /// A log whose own files must become durable up to `end`.
-  private struct Debt {
+  private struct PendingFlush {
     let log: PartitionLog
     let end: Offset
 
     /// A log without an owner was removed.
-    var isPaid: Bool {
-      log.owner == nil || log.recoveryPoint >= min(end, log.logEndOffset) || flaw("a checkpoint flushes no log")
+    var isDurable: Bool {
+      if flaw("a checkpoint flushes no log") { return true }
+      return log.owner == nil || log.recoveryPoint >= min(end, log.logEndOffset)
     }
   }
 
-  /// Whether it makes no pauses, because the journal is filling up or somebody waits.
+  private enum State {
+    case waiting
+    /// Another thread flushes logs or deletes the file.
+    case working
+    /// It ends when that thread is done.
+    case cancelling
+  }
+
+  /// Whether it makes no pauses, because the journal is filling up or the checkpoint was requested.
   var isUrgent = false
   private let file: JournalFile
   private let logs: [PartitionLog]
   private let folder: JournalFolder
   private let loop: any Loop
-  private var debts: ArraySlice<Debt>
+  private var queue: ArraySlice<PendingFlush>
   private var timer: (any Timer)?
-  /// Whether another thread works for it.
-  private var isWorking = false
-  private var isCancelled = false
+  private var state = State.waiting
   private var isFileBusy: () -> Bool = { false }
   private var done: ((LogError?) -> Void)?
 
@@ -39,7 +46,7 @@ final class JournalCheckpoint {
     self.logs = logs
     self.folder = folder
     self.loop = loop
-    debts = logs.map { Debt(log: $0, end: $0.cover.end) }[...]
+    queue = logs.map { PendingFlush(log: $0, end: $0.cover.end) }[...]
   }
 
   /// Calls `done` once: when the file is gone, after a failure, or after `cancel`.
@@ -48,13 +55,12 @@ final class JournalCheckpoint {
   func run(_ isFileBusy: @escaping () -> Bool, done: @escaping (LogError?) -> Void) {
     self.isFileBusy = isFileBusy
     self.done = done
-    timer = loop.timer { [weak self] in self?.goOn() }
-    goOn()
+    timer = loop.timer { [weak self] in self?.flushNextLogs() }
+    flushNextLogs()
   }
 
   func cancel() {
-    isCancelled = true
-    if !isWorking { end(nil) }
+    if state == .waiting { end(nil) } else { state = .cancelling }
   }
 
   func release() {
@@ -69,53 +75,54 @@ final class JournalCheckpoint {
     done?(failure)
   }
 
-  private func goOn() {
-    guard !isCancelled else { return end(nil) }
-    var begun: [(debt: Debt, flush: LogFlush)] = []
-    for _ in debts.indices where begun.count < Self.logsAtOnce {
-      guard let debt = debts.popFirst(), !debt.isPaid else { continue }
+  private func flushNextLogs() {
+    invariant(state == .waiting, "a checkpoint runs one step at a time")
+    var begun: [(pending: PendingFlush, flush: LogFlush)] = []
+    for _ in queue.indices where begun.count < Self.logsAtOnce {
+      guard let pending = queue.popFirst(), !pending.isDurable else { continue }
       do throws(LogError) {
         // If another flush is under way, the log is looked at again later.
-        if let flush = try debt.log.beginFlush(.everything) { begun.append((debt, flush)) } else { debts.append(debt) }
+        if let flush = try pending.log.beginFlush(.everything) { begun.append((pending, flush)) } else { queue.append(pending) }
       } catch {
         guard error.isShortOfFiles else { return end(error) }
-        debts.append(debt)
+        queue.append(pending)
       }
     }
     if !begun.isEmpty { return flush(begun) }
-    if debts.isEmpty, !isFileBusy() { return deleteFile() }
+    if queue.isEmpty, !isFileBusy() { return deleteFile() }
     timer?.start(after: Self.pause)
   }
 
-  private func flush(_ begun: [(debt: Debt, flush: LogFlush)]) {
-    isWorking = true
+  private func flush(_ begun: [(pending: PendingFlush, flush: LogFlush)]) {
+    state = .working
     loop.offload { [flushes = begun.map(\.flush)] in
       LogFlush.performTogether(flushes)
     } then: { failures in
-      self.isWorking = false
+      if self.state == .working { self.state = .waiting }
       var fatal: LogError?
-      for ((debt, flush), failure) in zip(begun, failures) {
-        do throws(LogError) { try debt.log.finishFlush(flush, failure) } catch {
-          if !error.isShortOfFiles || debt.log.hasFailed, debt.log.owner != nil { fatal = error }
+      for ((pending, flush), failure) in zip(begun, failures) {
+        do throws(LogError) { try pending.log.finishFlush(flush, failure) } catch {
+          if !error.isShortOfFiles || pending.log.hasFailed, pending.log.owner != nil { fatal = error }
         }
         // A truncation makes a flush void.
-        if !debt.isPaid { self.debts.append(debt) }
+        if !pending.isDurable { self.queue.append(pending) }
       }
-      if fatal != nil || self.isCancelled { return self.end(fatal) }
-      if self.isUrgent || self.debts.isEmpty { self.goOn() } else { self.timer?.start(after: Self.pause) }
+      if fatal != nil || self.state == .cancelling { return self.end(fatal) }
+      if self.isUrgent || self.queue.isEmpty { self.flushNextLogs() } else { self.timer?.start(after: Self.pause) }
     }
   }
 
   private func deleteFile() {
-    isWorking = true
+    invariant(queue.isEmpty && !isFileBusy(), "journal file \(file.number) is deleted before its logs are durable")
+    state = .working
     loop.offload { [folder, file] in
-      defer { file.close() }
+      file.close()
       return Result { () throws(FileError) in try folder.delete(file.number) }
     } then: { result in
-      self.isWorking = false
+      if self.state == .working { self.state = .waiting }
       switch result {
       case .failure(let error) where error.kind != .tooManyOpenFiles: self.end(.file(error))
-      case _ where self.isCancelled: self.end(nil)
+      case _ where self.state == .cancelling: self.end(nil)
       case .failure: self.timer?.start(after: Self.pause)
       case .success:
         for log in self.logs {

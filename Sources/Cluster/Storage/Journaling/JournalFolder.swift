@@ -2,7 +2,7 @@ import CommitLog
 import Machine
 import Primitives
 
-/// The folder with a node's journal. It exists from the first copy until a clean stop or a replay, and always has a file
+/// The folder with a node's journal. It exists from the first entry until a clean stop or a replay, and always has a file
 /// while the directory has its guard.
 ///
 /// All functions wait for the disk. `@unchecked` is safe because the real file system has no state of its own.
@@ -28,16 +28,17 @@ struct JournalFolder: @unchecked Sendable {
       try file.create(in: self, zeros: 0)
       try files.syncDirectory(directory.path)
     }
-    if !flaw("a directory with a journal has no guard") { try directory.setJournalGuard(true) }
+    if flaw("a directory with a journal has no guard") { return }
+    try directory.setJournalGuard(true)
   }
 
-  /// Deletes a file durably. An older file must never outlive a newer one, which may have its cuts.
+  /// Deletes a file durably. An older file must never outlive a newer one, which may have its truncations.
   func delete(_ number: Int64) throws(FileError) {
     if files.exists(path(of: number)) { try files.unlink(path(of: number)) }
     try files.syncDirectory(path)
   }
 
-  /// Removes the guard and the folder. Every copy must be durable in its log.
+  /// Removes the guard and the folder. Every entry must be durable in its log.
   func remove() throws(LogError) {
     try directory.setJournalGuard(false)
     guard files.exists(path) else { return }
@@ -91,6 +92,7 @@ final class JournalFile: @unchecked Sendable {
   /// Appends a sealed round, and syncs it.
   func write(_ round: [UInt8]) throws(FileError) {
     guard let file else { preconditionFailure("a journal's file is created before its first round") }
+    invariant(position.isMultiple(of: JournalFormat.blockBytes), "a torn round could corrupt the previous one")
     try file.write(bytes: round, at: position)
     position += round.count
     if position > size {
@@ -102,7 +104,7 @@ final class JournalFile: @unchecked Sendable {
     try file.sync()
   }
 
-  /// The disk frees a deleted file when it is closed, which may take long.
+  /// Call it before the file is deleted. NFS keeps an open file under a hidden name, so its folder could not be removed.
   func close() { file = nil }
 
   private func addZeros(_ count: Int, to file: any StoredFile) throws(FileError) {

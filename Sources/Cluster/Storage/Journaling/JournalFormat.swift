@@ -10,11 +10,11 @@ import Records
 /// | an entry | label, offset 8, epoch 4, length of the batches 4, batches |
 /// | a label | topic id 16, partition 4, length of the topic's name 1, name |
 ///
-/// A round is what one sync covers. It begins in a new block, so a torn write cannot harm an earlier one. The salt is
+/// A round is one group commit. It begins in a new block, so a torn write cannot harm an earlier one. The salt is
 /// random for each file, so neither users' bytes nor old blocks of the disk can pass for a round.
 ///
-/// An entry's offset and epoch are those of the log's end before its batches. An entry without batches is a cut: the
-/// log's earlier entries are void from its offset on.
+/// An entry's offset and epoch are those of the log's end before its batches. An entry without batches is a truncation:
+/// the log's earlier entries are void from its offset on.
 enum JournalFormat {
   static let blockBytes = 4096
   static let roundHeaderBytes = 24
@@ -83,13 +83,14 @@ enum JournalFormat {
     return reader.number(UInt64.self)
   }
 
-  /// The round that begins at this position. Nil if no sound one does.
+  /// The round that begins at this position. Nil if no valid one does.
   static func round(
     at position: Int, of file: [UInt8], salt: UInt64
   ) -> (sequence: UInt64, entries: [JournalEntry], end: Int)? {
     var reader = Reader(rest: file[position...])
-    guard reader.number(UInt64.self) == salt || flaw("rounds are believed without their salt"),
-      let stored = reader.number(UInt32.self), let length = reader.number(UInt32.self),
+    var hasSalt = reader.number(UInt64.self) == salt
+    if flaw("rounds are believed without their salt") { hasSalt = true }
+    guard hasSalt, let stored = reader.number(UInt32.self), let length = reader.number(UInt32.self),
       let sequence = reader.number(UInt64.self), let body = reader.bytes(Int(length)),
       file[position + 12..<body.endIndex].withUnsafeBytes({ CRC32C.checksum($0) }) == stored
     else { return nil }
@@ -142,7 +143,7 @@ enum JournalFormat {
   }
 }
 
-/// An append or a cut, as it was read from the journal.
+/// An append or a truncation, as it was read from the journal.
 struct JournalEntry {
   /// Where in its log an entry belongs.
   struct Place {
@@ -156,7 +157,7 @@ struct JournalEntry {
   let place: Place
   let batches: ArraySlice<UInt8>
 
-  var isCut: Bool { batches.isEmpty }
+  var isTruncation: Bool { batches.isEmpty }
 }
 
 extension [UInt8] {

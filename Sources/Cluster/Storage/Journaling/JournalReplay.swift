@@ -3,19 +3,20 @@ import Machine
 import Metadata
 import Primitives
 
-/// Adds to a node's logs what only its journal has, after the last process has ended without a clean stop.
+/// Crash recovery from the write-ahead log: redoes the appends that the partitions' logs lack.
 ///
-/// The steps are `init`, ``restoreFolders()``, ``restore(_:name:topic:now:)`` for each log, and ``finish()``. Until the
-/// last one, the journal stays as it is, so a replay that is interrupted begins again at the next start.
+/// The steps are `init`, ``restoreFolders()``, ``restore(_:name:topic:now:)`` for each log,
+/// ``quarantineUnused(beside:now:)`` and ``finish()``. Only the last one changes the journal, so an interrupted replay
+/// is repeated at the next start.
 package struct JournalReplay {
-  /// Why copies may be missing. Nil if the journal is sound. A torn last round is no damage: nobody has heard of it.
+  /// Why entries may be missing. Nil if the journal is intact. A torn last round was never acknowledged, so it is normal.
   package private(set) var damage: String?
   /// The number of batches that logs have lacked.
   package private(set) var restoredBatches = 0
   /// Whether the last process has left a journal.
   package let isNeeded: Bool
   private let folder: JournalFolder
-  private var copies: [TopicPartition: LogCopies] = [:]
+  private var partitions: [TopicPartition: RedoBatches] = [:]
   private var restored: [TopicPartition: PartitionLog] = [:]
   /// Entries outside of valid rounds.
   private var unverified: [JournalEntry] = []
@@ -35,17 +36,17 @@ package struct JournalReplay {
     } catch { throw .file(error) }
     guard damage != nil else { return }
     for entry in unverified where TopicName.mayHaveFolder(entry.name.topic) && entry.name.partition >= PartitionID(0) {
-      if let known = copies[entry.name]?.topic, known != entry.topic { continue }
-      copies[entry.name, default: LogCopies(topic: entry.topic)].salvage(entry)
+      if let known = partitions[entry.name]?.topic, known != entry.topic { continue }
+      partitions[entry.name, default: RedoBatches(topic: entry.topic)].salvage(entry)
     }
   }
 
-  /// No sound file comes near this size.
-  private static let mostBytes = 1 << 30
+  /// No valid file comes near this size.
+  private static let maxFileBytes = 1 << 30
 
   /// - Parameter last: the sequence number of the last round that was read.
   private mutating func read(_ path: String, after last: inout UInt64?) throws(FileError) {
-    let file = try folder.files.contents(of: path, upTo: Self.mostBytes) ?? []
+    let file = try folder.files.contents(of: path, upTo: Self.maxFileBytes) ?? []
     let stored = JournalFormat.salt(of: file)
     if stored == nil { damage = "\(path) does not begin like a journal" }
     guard let salt = stored ?? JournalFormat.saltOfFirstRound(in: file) else { return }
@@ -72,26 +73,25 @@ package struct JournalReplay {
   private mutating func add(_ entry: JournalEntry) {
     guard TopicName.mayHaveFolder(entry.name.topic) else { return }
     // A later topic has the name of an earlier one.
-    if copies[entry.name]?.topic != entry.topic { copies[entry.name] = LogCopies(topic: entry.topic) }
-    copies[entry.name]?.add(entry)
+    if partitions[entry.name]?.topic != entry.topic { partitions[entry.name] = RedoBatches(topic: entry.topic) }
+    partitions[entry.name]?.add(entry)
   }
 
-  /// Gives each log with copies a folder that names its topic. A power failure may have taken both.
+  /// Gives each log with entries a folder that names its topic. A power failure may have taken both.
   package func restoreFolders() throws(LogError) {
     let directory = folder.directory
-    for (name, log) in copies.sorted(by: { $0.key < $1.key }) where !log.isEmpty {
+    for (name, log) in partitions.sorted(by: { $0.key < $1.key }) where !log.isEmpty {
       let isThere = folder.files.exists(directory.folder(of: name))
       guard try isThere ? directory.owner(of: name) == nil : log.isWholeLog else { continue }
-      if !flaw("a replay restores no folder") {
-        try directory.createFolder(of: name, topicID: log.topic, durable: false)
-      }
+      if flaw("a replay restores no folder") { continue }
+      try directory.createFolder(of: name, topicID: log.topic, durable: false)
     }
   }
 
   /// Adds the batches that a log lacks. It has just been opened.
   package mutating func restore(_ log: PartitionLog, name: TopicPartition, topic: TopicID, now: Int64) throws(LogError)
   {
-    guard let found = copies[name], found.topic == topic else { return }
+    guard let found = partitions[name], found.topic == topic else { return }
     restoredBatches += try found.restore(log, now: now)
     restored[name] = log
   }
@@ -104,7 +104,7 @@ package struct JournalReplay {
   ) throws(LogError) -> [(folder: LogDirectory.PartitionFolder, offsets: Range<Offset>)] {
     var saved: [(folder: LogDirectory.PartitionFolder, offsets: Range<Offset>)] = []
     let retired = folders.filter { $0.state != .live }
-    for (name, journaled) in copies.sorted(by: { $0.key < $1.key }) {
+    for (name, journaled) in partitions.sorted(by: { $0.key < $1.key }) {
       let log = restored[name]
       // The node removed this log on purpose, and crashed before the journal recorded that.
       if log == nil, retired.contains(where: { $0.topicID == journaled.topic && $0.partition.partition == name.partition }) {

@@ -2,30 +2,33 @@ import CommitLog
 import Machine
 import Primitives
 
-/// The entries that one write and one sync make durable. The loop fills it, another thread writes it, and then the loop
-/// uses it again. `@unchecked` is safe because only one of them has it at a time.
+/// One group commit: the entries that one write and one fsync make durable. The loop fills it, another thread writes it,
+/// and the loop reuses it. `@unchecked` is safe because only one of them has it at a time.
 final class JournalRound: @unchecked Sendable {
-  /// An entry, for the moment when it is durable. `end` is nil for a cut.
-  private struct Receipt {
+  /// What a log is told once its entry is durable. `end` is nil for a truncation.
+  private struct Completion {
     let log: PartitionLog
     let end: Offset?
-    let cuts: Int
+    let truncations: Int
   }
+
+  private enum State { case filling, sealed, durable }
 
   // Each append changes them, and runs no other code meanwhile.
   @exclusivity(unchecked) private var bytes: [UInt8] = []
-  @exclusivity(unchecked) private var receipts: [Receipt] = []
+  @exclusivity(unchecked) private var completions: [Completion] = []
   /// Whether a log's folder is new. A replay must not find an earlier topic's folder in its place.
   private var hasNewFolder = false
-  private var isSealed = false
+  @exclusivity(unchecked) private var state = State.filling
 
   var size: Int { bytes.count }
-  var isEmpty: Bool { receipts.isEmpty }
+  var isEmpty: Bool { completions.isEmpty }
 
   func add(_ batches: UnsafeRawBufferPointer, endingAt end: Offset?, of log: PartitionLog, _ place: JournalEntry.Place)
   {
+    invariant(state == .filling, "an entry is added to a sealed round")
     JournalFormat.addEntry(to: &bytes, label: log.cover.label, place, batches: batches)
-    receipts.append(Receipt(log: log, end: end, cuts: log.cover.cuts))
+    completions.append(Completion(log: log, end: end, truncations: log.cover.truncations))
     if !log.isFolderDurable { hasNewFolder = true }
   }
 
@@ -33,12 +36,13 @@ final class JournalRound: @unchecked Sendable {
   func write(to file: JournalFile, in folder: JournalFolder, sequence: UInt64) -> LogError? {
     do throws(LogError) {
       if sequence == 1 { try folder.begin(with: file) }
-      if !isSealed { JournalFormat.seal(&bytes, salt: file.salt, sequence: sequence) }
-      isSealed = true
+      if state == .filling { JournalFormat.seal(&bytes, salt: file.salt, sequence: sequence) }
+      state = .sealed
       try withFiles { () throws(FileError) in
         if hasNewFolder { try folder.files.syncDirectory(folder.directory.path) }
         try file.write(bytes)
       }
+      state = .durable
       return nil
     } catch {
       return error
@@ -47,13 +51,14 @@ final class JournalRound: @unchecked Sendable {
 
   /// Tells the logs that their entries are durable, and empties the round.
   func finish() {
-    for receipt in receipts {
-      receipt.log.isFolderDurable = true
-      receipt.log.journalSynced(upTo: receipt.end, cuts: receipt.cuts)
+    invariant(state == .durable, "a round is acknowledged before its fsync")
+    for completion in completions {
+      completion.log.isFolderDurable = true
+      completion.log.journalSynced(upTo: completion.end, truncations: completion.truncations)
     }
-    receipts.removeAll(keepingCapacity: true)
+    completions.removeAll(keepingCapacity: true)
     bytes.removeAll(keepingCapacity: true)
     hasNewFolder = false
-    isSealed = false
+    state = .filling
   }
 }

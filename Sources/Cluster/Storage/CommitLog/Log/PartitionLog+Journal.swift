@@ -1,49 +1,48 @@
 import Machine
 import Primitives
 
-/// Keeps copies of the newest batches of a node's logs, so that one sync serves all of them.
+/// The write-ahead log that a node's partitions share, so that one fsync serves all of them.
 package protocol LogJournal: AnyObject {
-  /// Copies batches that follow the log's end. Returns false if the log's own files must be synced instead.
-  func copy(_ batches: UnsafeRawBufferPointer, of log: PartitionLog, endingAt end: Offset) -> Bool
-  /// Records that the copies from `offset` on are void.
-  func cut(_ log: PartitionLog, to offset: Offset)
-  /// Gives up its copies soon, because somebody wants to remove their records.
-  func hurry()
+  /// Journals batches that follow the log's end. Returns false if the log's own files must be fsynced instead.
+  func append(_ batches: UnsafeRawBufferPointer, of log: PartitionLog, endingAt end: Offset) -> Bool
+  /// Records that the log's entries from `offset` on are void.
+  func recordTruncation(of log: PartitionLog, to offset: Offset)
+  /// Asks for an early checkpoint, because records are waiting to be deleted.
+  func requestCheckpoint()
 }
 
-/// What the node's journal has of a log.
+/// The offsets of a log that the journal covers.
 package struct JournalCover {
-  /// The newest appends, which were copied without a break. They count only once the log's own files are durable up to
-  /// their start.
+  /// The newest contiguous journaled appends. They count only once the log's own files are durable up to their start.
   var run = Offset.zero..<Offset.zero
-  /// The end of the last copy that is durable.
+  /// The end of the last durable entry.
   var syncedEnd = Offset.zero
-  /// The lowest cut that the journal has not made durable yet.
-  package internal(set) var unsyncedCut: Offset?
-  /// The number of cuts that the journal has recorded. A copy from before the last one may be void.
-  package internal(set) var cuts = 0
+  /// The lowest truncation that the journal has not made durable yet.
+  package internal(set) var unsyncedTruncation: Offset?
+  /// The number of truncations that the journal has recorded. An entry from before the last one may be void.
+  package internal(set) var truncations = 0
   /// The journal's files have no record below this offset. Nil if they have none at all.
   package var heldFrom: Offset?
-  /// The same for one of its files, the newest that has a copy.
+  /// The same for the newest file that has an entry of the log.
   package var newestFile: (number: Int64, heldFrom: Offset)?
-  /// Whether retention or compaction has left records alone because of their copies.
+  /// Whether retention or compaction has skipped records because they are journaled.
   package var holdsBack = false
   /// The bytes that name the log in the journal. Empty until they are needed.
   package var label: [UInt8] = []
 
-  /// The end of the last copy.
+  /// The end of the last entry.
   package var end: Offset { run.upperBound }
 }
 
 /// A log whose appends become durable through the journal.
 ///
-/// A replay adds every copy that the log lacks. So a record that has a copy leaves the log only by a cut, which the
-/// journal records. Retention, offloading and compaction wait until the copy is gone.
+/// Replay adds every entry that the log lacks. So a journaled record leaves the log only by a truncation, which is
+/// journaled too. Retention, offloading and compaction wait for the checkpoint.
 extension PartitionLog {
   /// No power failure removes a record below this offset.
   package var durableEnd: Offset {
     let end = runCounts ? max(recoveryPoint, cover.syncedEnd) : recoveryPoint
-    return min(end, cover.unsyncedCut ?? end)
+    return min(end, cover.unsyncedTruncation ?? end)
   }
 
   var usesJournal: Bool { config.syncsEachAppend || cover.heldFrom != nil }
@@ -55,11 +54,11 @@ extension PartitionLog {
   /// Whether some records can only become durable by a flush of the log's own files.
   package var needsOwnFlush: Bool { recoveryPoint < logEndOffset && (!runCounts || cover.end < logEndOffset) }
   /// Whether the journal has something of this log that it has not synced yet.
-  package var awaitsJournal: Bool { cover.syncedEnd < cover.end || cover.unsyncedCut != nil }
+  package var awaitsJournal: Bool { cover.syncedEnd < cover.end || cover.unsyncedTruncation != nil }
 
   /// The lowest offset from which a power failure may bring back truncated records. Nil if it can bring back none.
   package var reversibleCut: Offset? {
-    guard let own = unflushedCut, let journaled = cover.unsyncedCut else { return unflushedCut ?? cover.unsyncedCut }
+    guard let own = unflushedCut, let journaled = cover.unsyncedTruncation else { return unflushedCut ?? cover.unsyncedTruncation }
     return min(own, journaled)
   }
 
@@ -69,36 +68,39 @@ extension PartitionLog {
   /// Offers batches to the journal. Call it before the log's end moves to `end`.
   func copyToJournal(_ batches: UnsafeRawBufferPointer, end: Offset) {
     // Until a truncation is flushed, a replay might not find the log that these batches continue.
-    guard unflushedCut == nil, journal?.copy(batches, of: self, endingAt: end) == true else { return }
+    guard unflushedCut == nil, journal?.append(batches, of: self, endingAt: end) == true else { return }
     cover.run = (cover.end == logEndOffset ? cover.run.lowerBound : logEndOffset)..<end
   }
 
   /// Tells the journal that the records from `offset` on are gone.
   package func cutJournal(to offset: Offset) {
-    if cover.heldFrom != nil, cover.end > offset, !flaw("the journal does not record cuts") {
-      cover.cuts += 1
-      cover.unsyncedCut = min(cover.unsyncedCut ?? offset, offset)
-      journal?.cut(self, to: offset)
+    var voidsEntries = cover.heldFrom != nil && cover.end > offset
+    if flaw("the journal does not record cuts") { voidsEntries = false }
+    if voidsEntries {
+      cover.truncations += 1
+      cover.unsyncedTruncation = min(cover.unsyncedTruncation ?? offset, offset)
+      journal?.recordTruncation(of: self, to: offset)
     }
     cover.run = min(cover.run.lowerBound, offset)..<min(cover.end, offset)
     cover.syncedEnd = min(cover.syncedEnd, offset)
   }
 
-  /// The journal has synced a copy that ends at `end`, or a cut if that is nil.
+  /// The journal has fsynced an append that ends at `end`, or a truncation if that is nil.
   ///
-  /// - Parameter cuts: ``JournalCover/cuts`` when it was added.
-  package func journalSynced(upTo end: Offset?, cuts: Int) {
-    guard cuts == cover.cuts else { return }
-    if let end { cover.syncedEnd = end } else { cover.unsyncedCut = nil }
+  /// - Parameter truncations: ``JournalCover/truncations`` when it was added.
+  package func journalSynced(upTo end: Offset?, truncations: Int) {
+    guard truncations == cover.truncations else { return }
+    if flaw("the journal does not record cuts"), let end { cover.syncedEnd = end }
+    invariant(end ?? cover.syncedEnd >= cover.syncedEnd, "journal entries of \(directory) complete out of order")
+    if let end { cover.syncedEnd = end } else { cover.unsyncedTruncation = nil }
   }
 
-  /// Whether the records below `end` must stay for now. If so, it asks the journal to give up their copies.
+  /// Whether the records below `end` must stay for now. If so, it requests a checkpoint.
   func isHeldByJournal(below end: Offset) -> Bool {
-    guard let first = cover.heldFrom, first < end, !flaw("records leave a log before they leave the journal") else {
-      return false
-    }
+    if flaw("records leave a log before they leave the journal") { return false }
+    guard let first = cover.heldFrom, first < end else { return false }
     cover.holdsBack = true
-    journal?.hurry()
+    journal?.requestCheckpoint()
     return true
   }
 

@@ -37,7 +37,7 @@ final class PowerWorkload: Workload {
     for replica in replicas {
       known[index]?.replicas[ObjectIdentifier(replica.log)] = replica
       storm.invariants.require(
-        !replica.log.hasCopiesWithoutSegment || replica.log.cover.cuts > 0,
+        !replica.log.hasCopiesWithoutSegment || replica.log.cover.truncations > 0,
         "J6: the journal of node \(index + 1) keeps deleted records of \(replica.name)")
     }
     guard node.isRunning, !replicas.isEmpty, !storm.isCalm, !storm.isQuiet,
@@ -79,7 +79,7 @@ final class PowerWorkload: Workload {
     let trial = PowerCutTrial(of: storm.cluster.hosts[index], seed: random.next())
     counters.trials += 1
     if trial.journalFiles.count > 1 { counters.trialsDuringCheckpoints += 1 }
-    if replicas.contains(where: { $0.log.cover.cuts > 0 }) { counters.trialsAfterCuts += 1 }
+    if replicas.contains(where: { $0.log.cover.truncations > 0 }) { counters.trialsAfterCuts += 1 }
     // Otherwise the process is killed first, and the power fails during or after its next start.
     let isAtOnce = random.chance(0.75)
     if isAtOnce {
@@ -151,7 +151,7 @@ final class PowerWorkload: Workload {
   }
 
   private func isBeingRemoved(_ name: TopicPartition, _ index: Int) -> Bool {
-    removedLogs(index).contains { $0.name == name && $0.log.cover.unsyncedCut != nil }
+    removedLogs(index).contains { $0.name == name && $0.log.cover.unsyncedTruncation != nil }
   }
 
   private func checkRemovedLogs(in store: LogStore, _ index: Int) {

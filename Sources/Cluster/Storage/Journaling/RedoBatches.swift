@@ -2,11 +2,11 @@ import CommitLog
 import Primitives
 import Records
 
-/// The batches of one log that the journal has, without those that were cut.
+/// The redo records of one partition: its batches in the journal, without those that were truncated.
 ///
 /// A batch is only added where it continues the log: at the same offset, after a record of the same epoch. Equal epochs
-/// at an offset mean equal logs up to there. So the result is a log that has existed, even if the last cut is missing.
-struct LogCopies {
+/// at an offset mean equal logs up to there. So the result is a log that has existed, even if a truncation is missing.
+struct RedoBatches {
   struct Batch {
     /// The log's end before this batch, and the epoch of the record before that.
     let after: (offset: Offset, epoch: LeaderEpoch)
@@ -27,7 +27,7 @@ struct LogCopies {
   var isWholeLog: Bool { batches.first?.after.offset == .zero }
 
   mutating func add(_ entry: JournalEntry) {
-    if entry.isCut {
+    if entry.isTruncation {
       while let last = batches.last, last.offsets.upperBound > entry.place.offset { batches.removeLast() }
     } else {
       batches += Self.batches(in: entry)
@@ -101,10 +101,11 @@ struct LogCopies {
     return log.epochs.epoch(at: batch.after.offset - 1) == batch.after.epoch
   }
 
-  /// The start of the first gap between segments that copies can close. The log is cut there, so the copies must also
-  /// have every durable record behind it.
+  /// The start of the first gap between segments that the journal can fill. The log is truncated there, so the journal
+  /// must also have every durable record behind it.
   private func firstGapToFill(in log: PartitionLog) throws(LogError) -> Offset? {
-    guard let first = batches.first, !flaw("a replay fills no gaps") else { return nil }
+    if flaw("a replay fills no gaps") { return nil }
+    guard let first = batches.first else { return nil }
     for gap in try log.gaps(from: first.after.offset) {
       guard let index = batches.firstIndex(where: { $0.after.offset == gap.lowerBound }),
         hasSameEpoch(log, before: batches[index])
