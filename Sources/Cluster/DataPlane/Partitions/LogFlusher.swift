@@ -177,6 +177,9 @@ final class LogFlusher {
     // After a failure, the broker is about to end. Until then, no client must hear that its records are durable.
     if data.isClosed || (isHosted && log.hasFailed) { return }
     let rest = isHosted && log.awaitsSync ? log.durableEnd : nil
+    invariant(
+      !isHosted || !log.config.syncsEachAppend || rest ?? log.logEndOffset <= log.durableEnd,
+      "records of \(partition.name) are acknowledged before their fsync")
     let ready = partition.sync.takeWaiters(upTo: rest)
     if isHosted {
       // Newer records wait for the next sync, or for `flush.ms`.

@@ -145,6 +145,7 @@ extension PartitionReplica {
   private mutating func truncate(
     to offset: Offset, log: inout some ReplicaLog, into effects: inout [ReplicationEffect]
   ) -> Bool {
+    invariant(isFollower, "\(partition) truncates to a leader that it does not follow")
     let isBelow = offset < highWatermark
     do { try log.truncate(to: offset) } catch {
       fail(error, into: &effects)

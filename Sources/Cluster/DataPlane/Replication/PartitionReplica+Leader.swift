@@ -153,9 +153,19 @@ extension PartitionReplica {
   /// while there are fewer in-sync replicas than `min.insync.replicas` (KIP-966), and never decreases.
   mutating func advanceHighWatermark(at now: Instant, logEnd: Offset, into effects: inout [ReplicationEffect]) {
     guard let next = nextHighWatermark(at: now, logEnd: logEnd) else { return }
+    invariant(next > highWatermark && next <= logEnd, "high watermark \(next) of \(partition) is out of range")
+    invariant(next <= unsyncedFrom ?? next, "\(partition) commits records before the leader's fsync")
+    invariant(isOnAllInSyncReplicas(below: next), "\(partition) commits records that its ISR lacks")
     highWatermark = next
     effects.append(.highWatermarkAdvanced(next))
     _ = withLeader { $0.waiting.complete(upTo: next, .none, into: &effects) }
+  }
+
+  private func isOnAllInSyncReplicas(below end: Offset) -> Bool {
+    // The simulation must find this bug by its effect.
+    if flaw("the high watermark does not wait for the last follower") { return true }
+    guard case .leader(let leader) = role else { return false }
+    return leader.followers.allSatisfy { $0.logEndOffset >= end || !leader.isr.contains($0.id) }
   }
 
   /// Whether writes wait for this follower, although it may not be in the ISR yet.

@@ -109,6 +109,7 @@ extension PartitionLog {
   /// - Throws: ``LogError/file(_:)`` if the sync or the new segment failed. Then nobody knows what is on the disk, and
   ///   the log is unusable. If the sync only lacked file descriptors, the next flush does all of it again.
   public func finishFlush(_ flush: LogFlush, _ failure: FileError?) throws(LogError) {
+    invariant(isFlushing, "a flush of \(directory) ends that has not begun")
     isFlushing = false
     afterFlush?()
     afterFlush = nil
@@ -122,7 +123,10 @@ extension PartitionLog {
       isDirty = true
       return
     }
-    recoveryPoint = max(recoveryPoint, min(flush.upTo, logEndOffset))
+    // A concurrent fsync of the same file may have consumed the error.
+    try checkUsable()
+    invariant(flush.upTo <= logEndOffset, "\(directory) has shrunk during a flush without a truncation")
+    recoveryPoint = max(recoveryPoint, flush.upTo)
     if flush.scope == .everything || flush.upTo > segmentAfterCut { unflushedCut = nil }
     try rollIfAwaited()
   }

@@ -65,6 +65,7 @@ extension PartitionLog {
     unflushedCut = min(unflushedCut ?? offset, offset)
     segmentAfterCut = active.baseOffset
     cutJournal(to: offset)
+    invariant(durableEnd <= logEndOffset, "truncated records of \(directory) count as durable")
   }
 
   /// Removes everything from `position` on from the active segment, and begins a new segment at `end`.
@@ -175,6 +176,9 @@ extension PartitionLog {
       guard isDue, !isHeldByJournal(below: end) else { break }
       if offloadedBelow > .zero { try afterFailureStop(removeOffloadMark) }
       let hasSnapshot = isLast ? try beginBehindOnlySegment(now: now) : true
+      invariant(
+        segments.count > 1 && segments[1].baseOffset <= highWatermark,
+        "retention deletes the active segment or uncommitted records of \(directory)")
       size -= segment.size
       try afterFailureStop { () throws(LogError) in
         // If a power failure left no segment at all, a replay would not know where the log continues.
