@@ -21,6 +21,22 @@ public final class SimulatedLoop: Loop, @unchecked Sendable {
   public var afterOutput: (() -> Void)?
   public var turnMeasured: ((LoopTurn) -> Void)?
 
+  /// While true, no fsync of this loop or of its offloaded work returns. One on the loop itself blocks the loop at the
+  /// end of that turn, before any output is sent.
+  public var hangsInFsync = false {
+    didSet {
+      guard !hangsInFsync else { return }
+      isBlocked = false
+      due += hungWork
+      hungWork = []
+      wantTurn()
+    }
+  }
+  /// Whether the loop is stuck in a system call. Setting `hangsInFsync` to false releases it.
+  public var isBlocked = false
+  private var hungWork: [() -> Void] = []
+  private var syncsBeforeTurn = 0
+
   private var random: RandomSource
   let buffers = BufferPool()
   /// Work for later, by number. The world stores only the numbers, so an ended process releases everything.
@@ -59,6 +75,7 @@ public final class SimulatedLoop: Loop, @unchecked Sendable {
     afterOutput = nil
     turnMeasured = nil
     planned = [:]
+    hungWork = []
     due = []
     later = []
     long = []
@@ -102,7 +119,8 @@ public final class SimulatedLoop: Loop, @unchecked Sendable {
   private func turn() {
     if process?.postpone({ [weak self] in self?.turn() }) == true { return }
     hasTurn = false
-    guard life.isAlive else { return }
+    guard life.isAlive, !isBlocked else { return }
+    syncsBeforeTurn = host.disk.syncCount
     if world.time > time { slept = slept + (world.time - time) }
     time = max(time, world.time)
     turnBegan = time
@@ -130,6 +148,8 @@ public final class SimulatedLoop: Loop, @unchecked Sendable {
 
   private func finishTurn() {
     endOfTurn?()
+    isBlocked = hangsInFsync && host.disk.syncCount > syncsBeforeTurn
+    if isBlocked { return }
     let connections = unsent
     unsent = []
     for connection in connections { connection.flush() }
@@ -154,7 +174,9 @@ public final class SimulatedLoop: Loop, @unchecked Sendable {
     let wait = random.span(in: .microseconds(5) ... .milliseconds(2))
     let rest = random.span(in: .microseconds(5) ... .milliseconds(1))
     planned[number] = { [unowned self] in
+      let syncs = host.disk.syncCount
       let outcome = work()
+      if hangsInFsync, host.disk.syncCount > syncs { return hungWork.append { done(outcome) } }
       plan(after: rest) { done(outcome) }
     }
     world.schedule(after: wait) { [weak self] in self?.runOffloaded(number) }

@@ -9,6 +9,8 @@ package final class HostedPartitions {
   package let metadata: MetadataChanges
   /// Whether the controller has unfenced the broker. Until then, slow work waits.
   package var isRunning = false
+  /// Called once a second with whether an fsync hangs; see `FsyncStallDetector`.
+  package var diskChecked: ((_ isHung: Bool) -> Void)?
   private let table: PartitionTable
   private let opener: PartitionOpener
   private let parts: ReplicationParts
@@ -87,6 +89,7 @@ package final class HostedPartitions {
       if let busy = parts.busy.take() { controller.noteBusy(busy) }
       if isRunning { reportLoads(after: moment - (lastReport ?? moment)) }
       lastReport = moment
+      diskChecked?(parts.flusher.sampleStalls(of: table.values))
       data.disk.forgetOldPieces(at: moment)
     }
     if moment >= nextAging {
@@ -122,6 +125,7 @@ package final class HostedPartitions {
     opener.release()
     data.release()
     metadata.handled = nil
+    diskChecked = nil
     (data.storage.room.hasSpaceAgain, data.storage.damageFound, data.storage.logFailed) = (nil, nil, nil)
     data.storage.checkpoints.startWasStored = nil
   }

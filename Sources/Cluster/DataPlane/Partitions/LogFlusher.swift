@@ -1,6 +1,7 @@
 import CommitLog
 import Journaling
 import Primitives
+import Replication
 
 /// Syncs the partitions' logs on other threads while the broker runs. As in Kafka, full segments are always synced, and
 /// active ones only for topics that ask for it.
@@ -26,6 +27,8 @@ final class LogFlusher {
   @exclusivity(unchecked) private var due: ArraySlice<HostedPartition> = []
   /// How many of these syncs other threads are running.
   private var running = 0
+  private var completed = 0
+  private var stalls = FsyncStallDetector()
   private var isScheduled = false
   /// Whether another thread hands a part of a log to the disk.
   @exclusivity(unchecked) private var isWritingOut = false
@@ -82,6 +85,20 @@ final class LogFlusher {
     guard !timed.isEmpty else { return }
     let due = timed.filter { $0.value.due <= now }.sorted { $0.key < $1.key }
     for (key, entry) in due where flush(entry.partition, .everything) { timed[key] = nil }
+  }
+
+  /// Takes a sample for `FsyncStallDetector`, and returns whether an fsync hangs.
+  func sampleStalls(of partitions: some Sequence<HostedPartition>) -> Bool {
+    let waits = partitions.filter(\.sync.isAwaited).map { partition in
+      let log = partition.log
+      let isQueued = partition.sync.needsOwnFlush && !log.isFlushing
+      let wait = FsyncStallDetector.Wait(partition.id, durableEnd: log.durableEnd, queueProgress: isQueued ? completed : 0)
+      // A follower cannot get this far without an fsync of its own.
+      let proof = log.durableEnd + log.config.flushMessages
+      return (wait: wait, isBehindFollower: partition.replica.hasInSyncFollower(atLeastAt: proof))
+    }
+    stalls.sample(waits)
+    return stalls.isHung
   }
 
   // MARK: flush.messages
@@ -141,6 +158,7 @@ final class LogFlusher {
       perform(flush, of: partition) { [weak self] isDone in
         guard let self else { return }
         self.running -= 1
+        self.completed += 1
         if isDone { self.ownFlushEnded(partition) } else { self.syncHere(partition) }
         self.beginSoon()
       }

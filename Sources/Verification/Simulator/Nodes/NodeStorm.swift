@@ -155,7 +155,7 @@ final class NodeStorm {
     present.allSatisfy { index in
       let host = cluster.hosts[index]
       guard let process = host.process, process.pausedUntil <= now, host.disk.capacity == nil, !host.disk.failNextSync,
-        cluster.nodes[index]?.isRunning == true,
+        !process.data.hangsInFsync, cluster.nodes[index]?.isRunning == true,
         invariants.image.isActive(BrokerID(Int32(index + 1))) || cluster.roles[index] == "controller"
       else { return false }
       return cluster.hosts.allSatisfy { other in

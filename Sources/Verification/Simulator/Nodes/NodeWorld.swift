@@ -41,6 +41,8 @@ package struct NodeWorld: Sendable {
   var trialsOfPowerCuts = 0.02
   /// Whether a node finally restarts on a copy of its directory that was never synced.
   var copiesDirectory = false
+  /// Whether the fsyncs of a leader finally hang.
+  var hangsDisk = false
   /// Whether a sync returns without making anything durable.
   package var disksIgnoreSyncs = false
   /// See `MemoryFileSystem.writesReplacements`.

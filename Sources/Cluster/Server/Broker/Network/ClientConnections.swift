@@ -28,6 +28,11 @@ final class ClientConnections {
   let memoryLimits: MemoryLimits
   /// Connections were closed to free memory. The memory is free in the next turn.
   private var isReleasing = false
+  /// A broker with a hung disk cannot store new metadata, so it would keep naming itself as leader. Closing the
+  /// connections sends its clients to the other brokers.
+  var isDiskHung = false {
+    didSet { if isDiskHung { for (_, session) in sessions.sorted(by: { $0.key < $1.key }) { session.drop() } } }
+  }
 
   private let loop: any Loop
   private let configuration: BrokerConfiguration
@@ -121,6 +126,10 @@ final class ClientConnections {
   // MARK: Start and end of connections
 
   private func accepted(_ connection: any Connection, _ security: ListenerSecurity) {
+    guard !isDiskHung else {
+      refused(connection.peer, "the disk does not respond")
+      return connection.close()
+    }
     // A new descriptor gets the lowest free number, so its number shows how many are in use.
     if places == .max, connection.descriptor >= descriptorLimit {
       places = quotas.count

@@ -47,6 +47,15 @@ final class BrokerLifecycle {
   private var unreportedLogEnds: Set<TopicIDPartition> = []
   /// Increases whenever a controller needs all log ends again.
   private var reportRounds = 0
+  var watchdog: DiskWatchdog {
+    didSet {
+      guard watchdog.wantsFence != oldValue.wantsFence else { return }
+      guard watchdog.wantsFence else { return log.info("disk responds again") }
+      log.error(
+        "disk does not respond, so the broker hands over its partitions",
+        "directory=\"\(configuration.logDirectory)\" next=\"check the device and the kernel log\"")
+    }
+  }
   var loads = UnreportedLoads()
   /// Called with each new state and broker epoch, on the control loop.
   var changed: ((BrokerState, BrokerEpoch) -> Void)?
@@ -63,6 +72,7 @@ final class BrokerLifecycle {
     self.previousEpoch = previousEpoch
     (configuration, log) = (directory.configuration, directory.log)
     (clusterID, directoryID) = (directory.clusterID, directory.id)
+    watchdog = DiskWatchdog(broker: directory.configuration.nodeID)
     delays = Delays(controller.loop)
     heartbeatTimer = controller.loop.timer { [weak self] in self?.beat() }
   }
@@ -168,7 +178,7 @@ final class BrokerLifecycle {
     request.brokerId = configuration.nodeID.rawValue
     request.brokerEpoch = epoch.rawValue
     request.currentMetadataOffset = appliedOffset.rawValue
-    request.wantFence = false
+    request.wantFence = watchdog.wantsFence
     request.wantShutDown = state == .shutdown
     let reported = unreportedLogEnds.prefix(BrokerHeartbeatRequest.mostLogEnds).compactMap { logEnds[$0] }
     request.logEnds = reported
@@ -198,9 +208,10 @@ final class BrokerLifecycle {
           wait = .milliseconds(10)
         } else if response.isFenced {
           if state == .running { move(to: .recovering) }
-          wait = .milliseconds(10)
+          if !watchdog.wantsFence { wait = .milliseconds(10) }
         } else {
           move(to: .running)
+          watchdog.heartbeatAnswered(at: controller.loop.wokenAt, interval: wait, metadata.image)
           if isOutdated { wait = .zero }
         }
       case .staleBrokerEpoch, .brokerIdNotRegistered:

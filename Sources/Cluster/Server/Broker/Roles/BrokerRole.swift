@@ -79,6 +79,11 @@ final class BrokerRole: @unchecked Sendable {
       self?.handlers.metadataChanged()
       self?.openToClients()
     }
+    partitions.diskChecked = { [weak self, control = machine.control] isHung in
+      guard let self else { return }
+      self.server.connections.isDiskHung = isHung
+      control.submit { self.lifecycle.watchdog.dataLoopReported(isHung: isHung) }
+    }
     quorum.subscriber = partitions.metadata
   }
 

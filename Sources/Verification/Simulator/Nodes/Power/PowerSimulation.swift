@@ -18,6 +18,7 @@ package struct PowerSimulation: WorldPreset {
     world.addJournal(using: &draw)
     world.trialsOfPowerCuts = 0.04
     world.copiesDirectory = draw.chance(0.3)
+    world.hangsDisk = draw.chance(0.15)
   }
 
   package static let flaws = [
@@ -34,6 +35,7 @@ package struct PowerSimulation: WorldPreset {
     NodeFlaw("a failed sync is tried again", noticedBy: losses.union(["J5"])) { $0.replace(.syncFailure, every: 300) },
     NodeFlaw("recovery trusts the page cache", noticedBy: losses),
     NodeFlaw("a copied directory is not synced", noticedBy: losses) { $0.copiesDirectory = true },
+    NodeFlaw("a leader with a hung fsync keeps its partitions", noticedBy: ["J7"]) { $0.hangsDisk = true },
     NodeFlaw("a checkpoint flushes no log", noticedBy: losses),
     NodeFlaw("retention leaves no durable segment", noticedBy: losses, shortSegments),
     NodeFlaw("hidden records count as flushed", noticedBy: losses),
@@ -93,6 +95,7 @@ package struct PowerCounters: SimulationCounters {
   package var damagedJournals = 0
   package var staleRounds = 0
   package var failedWritebacks = 0
+  package var hungDisks = 0
   package var copiedDirectories = 0
 
   package init() {}

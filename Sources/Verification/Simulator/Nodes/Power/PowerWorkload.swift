@@ -14,6 +14,7 @@ import SimulatedMachine
 /// - J4: while only the journal has a record, the directory has the guard against older programs.
 /// - J5: a start reports damage in the journal if there is some, and only then.
 /// - J6: the journal has no record whose segment is gone, unless the whole log was replaced.
+/// - J7: a leader whose fsync hangs hands over its partition within 30 s.
 final class PowerWorkload: Workload {
   private unowned let storm: NodeStorm
   private var random: RandomSource
@@ -50,6 +51,28 @@ final class PowerWorkload: Workload {
 
   func finish() throws {
     if storm.world.copiesDirectory { try restartFromUnsyncedCopy() }
+    if storm.world.hangsDisk { try hangLeader() }
+  }
+
+  /// The metadata log keeps working, as it seems to while no metadata changes. So the heartbeats continue.
+  private func hangLeader() throws {
+    guard let topic = storm.invariants.image.topicID("events") else { return }
+    let id = TopicIDPartition(topic, PartitionID(0))
+    guard let leader = storm.invariants.image.partition(id)?.leader,
+      let loop = storm.cluster.hosts[Int(leader.rawValue) - 1].process?.data
+    else { return }
+    storm.cluster.narrate("the disk of node \(leader) hangs")
+    counters.hungDisks += 1
+    loop.hangsInFsync = true
+    storm.clients.slowness = 10
+    let hasMoved = storm.run(for: .seconds(30)) {
+      if storm.producers[0].isIdle { storm.producers[0].produce() }
+      return storm.invariants.image.partition(id)?.leader != leader
+    }
+    try storm.stopIfBroken()
+    guard hasMoved else { throw Violation(text: "J7: node \(leader) still leads, although its fsync hangs") }
+    loop.hangsInFsync = false
+    storm.recover()
   }
 
   /// Stops a node, starts it on a copy of its directory, and checks what a power failure would leave.
