@@ -95,7 +95,8 @@ private func quarantined(_ words: [String], on bench: JournalBench) throws -> [S
   try log.add("journaled")
   bench.run()
   if isDeleted {
-    bench.store.remove(log, id: TopicIDPartition(postsID, PartitionID(0)), name: TopicPartition("posts", PartitionID(0)))
+    bench.store.remove(
+      log, id: TopicIDPartition(postsID, PartitionID(0)), name: TopicPartition("posts", PartitionID(0)))
   } else {
     try bench.directory.removeFolder(named: "posts-0")
   }

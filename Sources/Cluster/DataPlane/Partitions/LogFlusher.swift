@@ -92,7 +92,8 @@ final class LogFlusher {
     let waits = partitions.filter(\.sync.isAwaited).map { partition in
       let log = partition.log
       let isQueued = partition.sync.needsOwnFlush && !log.isFlushing
-      let wait = FsyncStallDetector.Wait(partition.id, durableEnd: log.durableEnd, queueProgress: isQueued ? completed : 0)
+      let wait = FsyncStallDetector.Wait(
+        partition.id, durableEnd: log.durableEnd, queueProgress: isQueued ? completed : 0)
       // A follower cannot get this far without an fsync of its own.
       let proof = log.durableEnd + log.config.flushMessages
       return (wait: wait, isBehindFollower: partition.replica.hasInSyncFollower(atLeastAt: proof))

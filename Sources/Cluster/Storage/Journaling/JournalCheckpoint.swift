@@ -82,7 +82,11 @@ final class JournalCheckpoint {
       guard let pending = queue.popFirst(), !pending.isDurable else { continue }
       do throws(LogError) {
         // If another flush is under way, the log is looked at again later.
-        if let flush = try pending.log.beginFlush(.everything) { begun.append((pending, flush)) } else { queue.append(pending) }
+        if let flush = try pending.log.beginFlush(.everything) {
+          begun.append((pending, flush))
+        } else {
+          queue.append(pending)
+        }
       } catch {
         guard error.isShortOfFiles else { return end(error) }
         queue.append(pending)

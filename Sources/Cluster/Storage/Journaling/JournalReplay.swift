@@ -107,7 +107,9 @@ package struct JournalReplay {
     for (name, journaled) in partitions.sorted(by: { $0.key < $1.key }) {
       let log = restored[name]
       // The node removed this log on purpose, and crashed before the journal recorded that.
-      if log == nil, retired.contains(where: { $0.topicID == journaled.topic && $0.partition.partition == name.partition }) {
+      if log == nil,
+        retired.contains(where: { $0.topicID == journaled.topic && $0.partition.partition == name.partition })
+      {
         continue
       }
       let unused = try journaled.missing(from: log)
@@ -130,7 +132,8 @@ package struct JournalReplay {
     for ((log, flush), failure) in zip(begun, LogFlush.performTogether(begun.map(\.flush))) {
       try log.finishFlush(flush, failure)
     }
-    invariant(restored.values.allSatisfy { $0.unflushedRecords <= 0 }, "the journal is removed before its logs are durable")
+    invariant(
+      restored.values.allSatisfy { $0.unflushedRecords <= 0 }, "the journal is removed before its logs are durable")
     try withFiles { () throws(FileError) in try folder.files.syncDirectory(folder.directory.path) }
     try folder.remove()
   }

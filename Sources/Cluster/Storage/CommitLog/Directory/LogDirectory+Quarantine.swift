@@ -8,7 +8,8 @@ extension LogDirectory {
   /// Stores batches durably in a new `-stray` folder, where retention, erasure and `log recover` find them. The folder
   /// has no topic id, so it never becomes the partition's log.
   package func quarantine(
-    _ batches: [(baseOffset: Offset, bytes: ArraySlice<UInt8>)], of partition: TopicPartition, unique: UInt64, now: Int64
+    _ batches: [(baseOffset: Offset, bytes: ArraySlice<UInt8>)], of partition: TopicPartition, unique: UInt64,
+    now: Int64
   ) throws(LogError) -> PartitionFolder {
     let name = Self.name(of: partition, unique: UUID128(high: UInt64(clamping: now), low: unique), suffix: "-stray")
     let folder = "\(path)/\(name)"

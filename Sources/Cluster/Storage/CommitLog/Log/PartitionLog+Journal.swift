@@ -58,7 +58,9 @@ extension PartitionLog {
 
   /// The lowest offset from which a power failure may bring back truncated records. Nil if it can bring back none.
   package var reversibleCut: Offset? {
-    guard let own = unflushedCut, let journaled = cover.unsyncedTruncation else { return unflushedCut ?? cover.unsyncedTruncation }
+    guard let own = unflushedCut, let journaled = cover.unsyncedTruncation else {
+      return unflushedCut ?? cover.unsyncedTruncation
+    }
     return min(own, journaled)
   }
 
