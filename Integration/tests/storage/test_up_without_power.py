@@ -89,6 +89,25 @@ def test_status_tells_of_a_cut_that_hit_topics_without_syncs(disk: CuttableDisk)
         assert cluster.status()["power_cut"] is None
 
 
+@pytest.mark.parametrize("part", ["cluster", "partition"])
+def test_a_copy_that_was_never_fsynced_outlives_a_cut(disk: CuttableDisk, part: str) -> None:
+    with Cluster(disk.place / "cluster", brokers=1, sync=True) as cluster:
+        cluster.create_topic("posts", partitions=1, replication_factor=1)
+        ok(PROGRAM, "produce", "posts", "--data-dir", cluster.directory, given="before\n" * 20)
+        cluster.down()
+        folder = cluster.directory if part == "cluster" else cluster.log_directory(1) / "posts-0"
+        original = folder.rename(disk.place / "original")
+        ok("sync", "--file-system", disk.place)
+        shutil.copytree(original, folder)
+
+        cluster.up()
+        ok(PROGRAM, "produce", "posts", "--data-dir", cluster.directory, given="after\n" * 20)
+        disk.cut_power(cluster.family)
+        cluster.up()
+        records = read(cluster, "posts")
+        assert (records.count("before"), records.count("after")) == (20, 20)
+
+
 @pytest.mark.parametrize("harm", ["lost", "shortened"])
 def test_a_harmed_journal_is_reported_after_a_cut(disk: CuttableDisk, harm: str) -> None:
     with Cluster(disk.place / "cluster", brokers=1, sync=True) as cluster:
