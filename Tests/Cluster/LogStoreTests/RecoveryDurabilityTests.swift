@@ -80,7 +80,7 @@ private func quarantined(_ words: [String], on bench: JournalBench) throws -> [S
   if logLacksThem { try bench.directory.removeFolder(named: "posts-0") }
 
   try bench.start()
-  #expect(Array(bench.store.quarantined.values) == (logLacksThem ? [Offset(2)..<Offset(4)] : []))
+  #expect(bench.store.losses.isSuspected(TopicPartition("posts", PartitionID(0))) == logLacksThem)
   try bench.cutPowerAndStart()
   #expect(try quarantined(rounds.flatMap { $0 }, on: bench) == (logLacksThem ? ["beside", "behind"] : []))
 }

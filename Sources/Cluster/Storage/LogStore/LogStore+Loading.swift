@@ -2,6 +2,7 @@ import CommitLog
 import Journaling
 import Metadata
 import Primitives
+import Redundancy
 
 /// The start: opens the logs, replays the journal, and finds out whether records may be missing.
 extension LogStore {
@@ -84,14 +85,21 @@ extension LogStore {
       wasJournalDamaged = true
       log.warn("journal is damaged, so logs may lack their newest records", "reason=\"\(damage)\"")
     }
+    var suspected: [DataLoss] = []
     for (folder, offsets) in try replay.quarantineUnused(beside: folders, now: wallClock) {
       retired.strays.add(folder)
-      quarantined[folder.partition] = offsets
+      let end = open[folder.partition]?.logEndOffset ?? .zero
+      // Otherwise these records followed an append whose own fsync was interrupted, and were never acknowledged.
+      if wasJournalDamaged || end < checkpoints.offsets(in: .recoveryPoint)[folder.partition] ?? .zero {
+        let range = min(end, offsets.lowerBound)..<offsets.upperBound
+        suspected.append(DataLoss(.journal, folder.partition, range, at: wallClock))
+      }
       log.warn(
         "journal records do not continue their log, and are quarantined",
         "partition=\(folder.partition) from=\(offsets.lowerBound) to=\(offsets.upperBound) folder=\(folder.name) "
           + "next=\"if no replica has them, save them with `streamsocial log recover --folder`\"")
     }
+    if !suspected.isEmpty { try losses.suspect(suspected) }
     try replay.finish()
     if replay.isNeeded { log.info("journal replayed", "restored_batches=\(replay.restoredBatches)") }
   }

@@ -29,8 +29,6 @@ package final class LogStore {
   package internal(set) var isWhole = true
   /// Whether records that were synced may be missing, because the last process's journal was damaged.
   package internal(set) var wasJournalDamaged = false
-  /// The offsets of the journal records that this start could not replay. They are in `-stray` folders.
-  package internal(set) var quarantined: [TopicPartition: Range<Offset>] = [:]
   /// The logs that were missing or ended below their stored recovery point or high watermark at the start.
   package internal(set) var shortenedLogs: Set<TopicPartition> = []
   /// Partitions that this broker may lead, but whose folders belonged to other topics. So their own logs are gone.
