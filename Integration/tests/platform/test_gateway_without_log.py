@@ -97,6 +97,28 @@ def test_a_reaction_to_a_share_that_the_results_lack_is_not_lost(gateways, timel
     until(lambda: lean.get(f"/v1/posts/{original['post_id']}")["post"]["likes"] == 1, 60, "the post has the like")
 
 
+def test_a_new_gateway_loses_no_reaction_to_an_earlier_share(gateways, timeline, cluster, scratch):
+    other, _ = gateways
+    (original,) = applied(other, post(35, "passed on before the start"))
+    (stored,) = applied(other, {"type": "share", "user_id": 36, "post_id": original["post_id"]})
+    with contextlib.ExitStack() as stack:
+        with stopped(timeline):
+            missing = other.post({"type": "share", "user_id": 37, "post_id": original["post_id"]})
+            new = Gateway(cluster.bootstrap, scratch)
+            stack.callback(new.end)
+            assert [code(new, like(1, stored)), code(new, like(2, original))] == [None, None]
+            reactions = [like(3, missing) | more for more in ({}, {"type": "comment", "text": "hi"}, {"type": "save"})]
+            assert [code(new, event) for event in reactions] == ["not_ready"] * 3
+        for event in reactions:
+            until(lambda event=event: code(new, event) is None, 60, "the reaction is accepted")
+
+    def counts():
+        found = other.get(f"/v1/posts/{original['post_id']}")["post"]
+        return found["likes"], found["comments"], [one["post_id"] for one in other.get("/v1/users/3/saved")["posts"]]
+
+    until(lambda: counts() == (3, 1, [original["post_id"]]), 60, "the post has every acknowledged reaction")
+
+
 def test_it_knows_how_old_the_results_are(gateways, timeline, cluster):
     other, lean = gateways
     until(lambda: behind(lean) == 0, 60, "the results are current")

@@ -24,13 +24,12 @@ struct Batch {
   /// The users whose events were refused because they have deleted their accounts.
   private(set) var gone: Set<UserID> = []
 
-  init(_ body: [UInt8], _ list: EventList, _ check: EventCheck, shares: ShareFilter, ids: inout AscendingIDs) {
+  init(_ body: [UInt8], _ list: EventList, _ check: EventCheck, ids: inout AscendingIDs) {
     self.body = body
     isSingle = list.isSingle
     timestamp = check.now
     caller = check.caller
     entries.reserveCapacity(list.ranges.count)
-    var ownShares: Set<PostID> = []
     body.withUnsafeBufferPointer { body in
       for range in list.ranges {
         let bytes = UnsafeBufferPointer(rebasing: body[range])
@@ -39,13 +38,9 @@ struct Batch {
         switch result {
         case .success(let accepted):
           switch accepted.event.action {
-          case .share(let post):
-            references[entries.count] = .id(post)
-            ownShares.insert(accepted.event.postID)
-          case .unshare(let post): references[entries.count] = .id(post)
           case .like(let post), .unlike(let post), .comment(let post, _), .report(.post(let post), _),
-            .save(let post), .bookmark(let post), .unsave(let post):
-            if shares.mayContain(post) || ownShares.contains(post) { references[entries.count] = .id(post) }
+            .save(let post), .bookmark(let post), .unsave(let post), .share(let post), .unshare(let post):
+            references[entries.count] = .id(post)
           default: break
           }
         case .failure(let refusal) where refusal.field == "post_id":
@@ -68,15 +63,15 @@ struct Batch {
     return ["edit", "delete"].contains(members["type"]) ? members["user_id"].flatMap { UserID($0) } : nil
   }
 
-  /// For when the results cannot be read, and only the `originals` of recent shares are known. An event that names another
-  /// share or an app's own id would never reach its post. All others are written as they came.
-  mutating func putOffReferences(besides originals: [PostReference: PostID], shares: ShareFilter) {
+  /// For when only these `originals` are known. Any other reference may be a share or an app's own id, and an event that
+  /// is stored with one would never reach its post.
+  mutating func putOffReferences(besides originals: [PostReference: PostID]) {
     // Later events of the batch may name a share that is put off.
     var putOff: Set<PostID> = []
     for (number, reference) in references.sorted(by: { $0.key < $1.key }) {
       let isOpen =
         switch reference {
-        case .id(let post): putOff.contains(post) || originals[reference] == nil && shares.mayContain(post)
+        case .id(let post): putOff.contains(post) || originals[reference] == nil
         case .app: originals[reference] == nil
         }
       guard isOpen else { continue }

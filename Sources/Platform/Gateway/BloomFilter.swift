@@ -1,21 +1,9 @@
-import Social
-
-/// All shares. With five million in its 8 MiB, about one other id in 200 passes, too.
-typealias ShareFilter = BloomFilter<PostID>
-
 /// Tells without a look-up that something is not in a set.
 struct BloomFilter<Element: Hashable>: Sendable {
   private var words: [UInt64]
 
   /// `bitCount` must be a power of two.
-  init(bitCount: Int = 1 << 26) { words = [UInt64](repeating: 0, count: bitCount / 64) }
-
-  /// Lets everything pass.
-  static var full: BloomFilter {
-    var filter = BloomFilter(bitCount: 64)
-    filter.words = [.max]
-    return filter
-  }
+  init(bitCount: Int) { words = [UInt64](repeating: 0, count: bitCount / 64) }
 
   mutating func insert(_ element: Element) {
     let hash = element.hashValue

@@ -97,11 +97,14 @@ final class GatewayService: @unchecked Sendable {
       let evidence = EvidenceCollector(loop, reader, counts) { [answers] partition, progress, time in
         answers.freshness.isComplete(partition, next: progress?.next ?? 0, at: time)
       }
+      facts.start(counts) { [answers] partition, progress, time in
+        answers.freshness.isComplete(partition, next: progress?.next ?? 0, at: time)
+      }
       intake = Intake(loop, producer, counts, facts, usedIDs, evidence: evidence)
       intake?.textLimits = textLimits
       intake?.textCheck = textCheck
       intake?.onBookmark = { [answers] partition, offset in answers.lastBookmarks[partition] = offset }
-      guard servesStreams else { return doWithoutLog(counts) }
+      guard servesStreams else { return doWithoutLog() }
       saveUpgrade = Task.detached { [servers = bootstrapServers, place = reader.place, say] in
         var upgrade = SaveUpgrade(servers: servers, counts, SocialReader(place), source: Intake.source)
         await upgrade.run(say: say)
@@ -153,11 +156,7 @@ final class GatewayService: @unchecked Sendable {
     }
   }
 
-  private func doWithoutLog(_ counts: PartitionCounts) {
-    facts.asked = AskedFacts(loop, SocialReader(reader.place), counts) { [answers] partition, progress, time in
-      answers.freshness.isComplete(partition, next: progress?.next ?? 0, at: time)
-    }
-    facts.asked?.recentThreads = { [unowned facts] in facts.threads.threads(above: $0) }
+  private func doWithoutLog() {
     usedIDs.rivals = RivalWatch(loop, SocialReader(reader.place))
     usedIDs.rivals?.released = { [unowned self] report, isUsed in intake?.conclude([report], hasUsedID: isUsed) }
     intake?.onStored = { [answers] partition, offset in
@@ -176,7 +175,7 @@ final class GatewayService: @unchecked Sendable {
   func finish(then done: @escaping @Sendable () -> Void) {
     server.finish { [self] in
       intake?.close()
-      facts.asked?.close()
+      facts.close()
       usedIDs.close()
       probe.close()
       deletionSearch?.cancel()

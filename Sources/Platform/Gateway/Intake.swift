@@ -156,7 +156,7 @@ final class Intake {
   }
 
   private func batch(_ body: [UInt8], _ list: EventList, from caller: Caller) -> Batch {
-    Batch(body, list, check(caller, at: EventLoop.wallClockMilliseconds), shares: facts.shares, ids: &ids)
+    Batch(body, list, check(caller, at: EventLoop.wallClockMilliseconds), ids: &ids)
   }
 
   /// Looks up the posts that the events name, if that is needed, and accepts them.
@@ -165,7 +165,7 @@ final class Intake {
     guard !batch.references.isEmpty else { return next(batch) }
     facts.findOriginals(for: batch) { [self] originals, areWhole in
       var batch = batch
-      if !areWhole { batch.putOffReferences(besides: originals, shares: facts.shares) }
+      if !areWhole { batch.putOffReferences(besides: originals) }
       batch.resolve(originals, check(caller, at: batch.timestamp))
       next(batch)
     }

@@ -1,4 +1,5 @@
 import EventLoop
+import Primitives
 import Results
 import Sinks
 import Social
@@ -11,26 +12,28 @@ final class KnownFacts: @unchecked Sendable {
   private struct Stored: Sendable {
     var progress: [PartitionName: SocialReader.Progress]
     var gone: Set<UserID>
-    var shares: ShareFilter
+    var newestPosts: Set<PostID>
     var barriers: WriteGuard.Barriers
   }
 
-  private static let recentCount = 20_000
+  private static let newestPostCount = 5000
+  /// With more blocks and deletions than this, the start loads only some, and every reaction is looked up.
+  private static let mostBarriers = 50_000
 
   private let loop: EventLoop
   /// A reader of its own, so that writes wait for no long query.
   private let reader: SocialReader
   private(set) var gone = DeletedAccounts()
-  /// All shares, so that only a reaction to one needs a look-up.
-  private(set) var shares: ShareFilter
-  /// The posts of the last shares that any gateway has accepted, in two generations. Without the log they are the
-  /// gateway's own, and its posts stand for themselves.
-  private var shared: [PostID: PostID] = [:]
-  private var sharedBefore: [PostID: PostID] = [:]
+  /// Without the log these are the gateway's own, and its posts stand for themselves.
+  private var shares = RecentShares()
+  /// The last posts before the start. Reactions to them need no look-up, and so survive an outage of the results.
+  private var newestPosts: Set<PostID> = []
   var threads = RecentThreads()
 
-  /// Nil if the gateway reads the log, and until the topics are found.
-  var asked: AskedFacts?
+  /// Nil until the topics are found.
+  private var lookUps: AskedFacts?
+  /// Nil if the gateway reads the log.
+  var asked: AskedFacts? { readsLog ? nil : lookUps }
   private let readsLog: Bool
   private var writeGuard = WriteGuard()
   private var starts: [PartitionName: Int64] = [:]
@@ -44,10 +47,23 @@ final class KnownFacts: @unchecked Sendable {
   init(_ loop: EventLoop, _ results: ResultPlace, readsLog: Bool) {
     self.loop = loop
     self.readsLog = readsLog
-    shares = readsLog ? ShareFilter() : .full
     reader = SocialReader(results)
     load()
   }
+
+  /// Call it when the topics are found.
+  func start(_ counts: PartitionCounts, isComplete: @escaping AskedFacts.Completeness) {
+    // With the log, few writes need a look-up, so a slow one holds up little.
+    let patience = readsLog ? AskedFacts.Patience(lookUp: .milliseconds(5000)) : AskedFacts.Patience()
+    lookUps = AskedFacts(loop, SocialReader(reader.place), counts, patience: patience, isComplete: isComplete)
+    lookUps?.recentThreads = { [unowned self] in threads.threads(above: $0) }
+    guard readsLog else { return }
+    lookUps?.rulesOutShare = { [unowned self] id, partition, applied, areCurrent in
+      shares.rulesOut(id, applied: applied, start: starts[partition], areCurrent: areCurrent)
+    }
+  }
+
+  func close() { lookUps?.close() }
 
   /// Reads the results at the start, and again when they have reached the records that the gateway reads itself. Call it
   /// regularly, because they may be unreadable or behind.
@@ -62,20 +78,25 @@ final class KnownFacts: @unchecked Sendable {
       // This takes long, and writes must not wait for it.
       let own = SocialReader(reader.place)
       return try? Stored(
-        progress: progress, gone: own.allGone(), shares: own.reduceShares(into: ShareFilter()) { $0.insert($1) },
+        progress: progress, gone: own.allGone(), newestPosts: Set(own.newestPosts(count: Self.newestPostCount)),
         barriers: Self.barriers(in: own))
     } then: { [self] stored in
       isLoading = false
       guard let stored else { return }
       loaded = stored.progress
       gone.add(stored: stored.gone)
-      shares.formUnion(stored.shares)
+      newestPosts = stored.newestPosts
       writeGuard.add(stored: stored.barriers)
     }
   }
 
   private static func barriers(in results: SocialReader) throws -> WriteGuard.Barriers {
-    var barriers = try results.reduceBarriers(into: WriteGuard.Barriers()) { $0.add($1, $2) }
+    var count = 0
+    var barriers = try results.reduceBarriers(into: WriteGuard.Barriers(), limit: mostBarriers) {
+      $0.add($1, $2)
+      count += 1
+    }
+    barriers.isComplete = count < mostBarriers
     barriers = try results.reduceSanctioned(into: barriers) { $0.add(sanctioned: $1) }
     return try results.reduceRestricting(into: barriers) { $0.add(restricting: $1) }
   }
@@ -100,7 +121,7 @@ final class KnownFacts: @unchecked Sendable {
       return asked.note(event, arrival: arrival, at: LogPlace(PartitionName(event.topic, partition), offset: offset))
     }
     if event.type == .accountDeleted { gone.add(event.user, partition: partition, offset: offset) }
-    if case .share(let post) = event.action { noteShare(event.postID, of: post) }
+    if case .share(let post) = event.action { shares.add(event.postID, of: post) }
     writeGuard.note(event, arrival: arrival)
   }
 
@@ -156,37 +177,30 @@ final class KnownFacts: @unchecked Sendable {
   /// For an event that this gateway will write.
   func noteAccepted(_ event: Event) {
     switch event.action {
-    case .share(let post): noteShare(event.postID, of: post)
-    case .post, .comment: if !readsLog { noteShare(event.postID, of: event.postID) }
+    case .share(let post): shares.add(event.postID, of: post)
+    case .post, .comment: if !readsLog { shares.add(event.postID, of: event.postID) }
     default: break
     }
   }
 
-  private func noteShare(_ share: PostID, of post: PostID) {
-    if shared.count == Self.recentCount { (sharedBefore, shared) = (shared, [:]) }
-    shared[share] = post
-    shares.insert(share)
+  private func knownOriginal(of id: PostID) -> PostID? {
+    shares.original(of: id) ?? (threads.contains(id) || newestPosts.contains(id) ? id : nil)
   }
 
   /// Finds the posts that a request's references stand for. `done` also learns whether the results could tell.
   func findOriginals(for batch: Batch, then done: @escaping ([PostReference: PostID], Bool) -> Void) {
     let references = Set(batch.references.values)
-    func addRecent(to found: [PostReference: PostID]) -> [PostReference: PostID] {
+    func addKnown(to found: [PostReference: PostID]) -> [PostReference: PostID] {
       var originals = found
       for case .id(let id) in references {
-        if let post = shared[id] ?? sharedBefore[id] { originals[.id(id)] = post }
+        if let post = knownOriginal(of: id) { originals[.id(id)] = post }
       }
       return originals
     }
-    guard let asked else {
-      return loop.offload { [reader] in
-        try? reader.originals(references)
-      } then: {
-        done(addRecent(to: $0 ?? [:]), $0 != nil)
-      }
-    }
-    let recent = addRecent(to: [:])
-    let search = OriginalSearch(references.subtracting(recent.keys), own: Set(batch.accepted.map(\.postID)))
-    asked.finish(search) { done(addRecent(to: $0.merging(recent) { $1 }), $1) }
+    let known = addKnown(to: [:])
+    let unknown = references.subtracting(known.keys)
+    guard let lookUps, !unknown.isEmpty else { return done(known, unknown.isEmpty) }
+    let search = OriginalSearch(unknown, own: Set(batch.accepted.map(\.postID)))
+    lookUps.finish(search) { done(addKnown(to: $0.merging(known) { $1 }), $1) }
   }
 }

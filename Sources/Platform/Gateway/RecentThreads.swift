@@ -30,6 +30,8 @@ struct RecentThreads {
     newer[link.post] = link
   }
 
+  func contains(_ post: PostID) -> Bool { newer[post] != nil || older[post] != nil }
+
   /// The known posts above these events.
   func threads(above events: [Event]) -> Threads {
     var threads = Threads()

@@ -17,6 +17,8 @@ struct WriteGuard: Sendable {
 
     fileprivate var keys = BloomFilter<Key>(bitCount: 1 << 24)
     fileprivate var hasRestrictions = false
+    /// Whether it has all stored blocks and deletions.
+    var isComplete = false
 
     /// A user has deleted a post or the own account, or has blocked another user.
     mutating func add(_ user: UserID, _ target: Bond.Target) {
@@ -48,6 +50,7 @@ struct WriteGuard: Sendable {
       }
       if event.type == .limitReplies || event.type == .muteThread { return true }
       guard let post = Reaction(event, at: 0)?.post else { return false }
+      if !isComplete { return true }
       // Any post may be a reply in a restricted thread.
       if hasRestrictions { return true }
       return keys.mayContain(.sanctioned(post.author)) || keys.mayContain(.deleted(.post(post)))
@@ -64,6 +67,7 @@ struct WriteGuard: Sendable {
 
   mutating func add(stored: Barriers) {
     barriers.keys.formUnion(stored.keys)
+    barriers.isComplete = stored.isComplete
     if stored.hasRestrictions { barriers.hasRestrictions = true }
   }
 

@@ -17,7 +17,7 @@ import Testing
     let body = Array(events.map { "{\($0)}" }.joined(separator: "\n").utf8)
     var ids = AscendingIDs(seed: 1)
     let list = try body.withUnsafeBufferPointer { try EventList($0, maximum: 9) }
-    return Batch(body, list, EventCheck(counts: .standard, now: Self.now, caller: caller), shares: .full, ids: &ids)
+    return Batch(body, list, EventCheck(counts: .standard, now: Self.now, caller: caller), ids: &ids)
   }
 
   private func codes(_ batch: Batch) -> [String?] {
@@ -81,7 +81,7 @@ import Testing
       #""type":"like","user_id":9,"post_id":"\#(PostID(author: 7, id: ids[1]))""#)
     var search = OriginalSearch(Set(events.references.values), own: Set(events.accepted.map(\.postID)))
     search.learn(nil) { _ in true }
-    events.putOffReferences(besides: search.originals, shares: .full)
+    events.putOffReferences(besides: search.originals)
     events.resolve(search.originals, EventCheck(counts: .standard, now: Self.now))
     #expect(codes(events) == ["not_ready", "not_ready", nil, nil])
   }

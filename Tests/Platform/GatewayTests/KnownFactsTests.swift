@@ -9,19 +9,16 @@ import Testing
     [7: .init(next: next, time: 0, asides: 0, partitions: 3)]
   }
 
-  @Test func onlyReactionsToSharesAreLookedUp() throws {
-    let now: Int64 = 1_766_000_000_000
-    let posts = (0..<1000).map { PostID(author: 8, id: EventID(milliseconds: now, random: (0, $0))) }
-    var (shares, stored, ids) = (ShareFilter(), ShareFilter(), AscendingIDs(seed: 1))
-    shares.insert(posts[3])
-    stored.insert(posts[5])
-    shares.formUnion(stored)
-    let body = Array(posts.map { #"{"type":"like","user_id":7,"post_id":"\#($0)"}"# }.joined(separator: "\n").utf8)
-    let list = try body.withUnsafeBufferPointer { try EventList($0, maximum: 1000) }
-    var batch = Batch(body, list, EventCheck(counts: .standard, now: now), shares: shares, ids: &ids)
-    #expect(batch.references == [3: .id(posts[3]), 5: .id(posts[5])])
-    batch.putOffReferences(besides: [.id(posts[3]): posts[0]], shares: shares)
-    #expect(batch.entries.indices.filter { (try? batch.entries[$0].result.get()) == nil } == [5])
+  @Test func aShareIsNeverRuledOutWhileTheResultsLackIt() {
+    let ids = (0...2 * RecentShares.generationCount + 1).map { PostID(author: 8, id: EventID(atLeast: Int64($0))) }
+    let post = ids[0]
+    var shares = RecentShares()
+    #expect(!shares.rulesOut(post, applied: 10, start: nil, areCurrent: true), "the log is not read yet")
+    #expect(!shares.rulesOut(post, applied: 9, start: 10, areCurrent: true), "nobody has read offset 9")
+    #expect(shares.rulesOut(post, applied: 10, start: 10, areCurrent: false))
+    for share in ids.dropFirst() { shares.add(share, of: post) }
+    #expect(shares.original(of: ids[1]) == nil && shares.original(of: ids[ids.count - 1]) == post)
+    #expect(!shares.rulesOut(ids[1], applied: 10, start: 10, areCurrent: false), "it was dropped from memory")
   }
 
   @Test func aDeletionHoldsUntilResultsHavePassedItWithoutHavingIt() {

@@ -60,7 +60,7 @@ import Visibility
       let body = Array([2, 3].map(like).joined(separator: "\n").utf8)
       var ids = AscendingIDs(seed: 1)
       let list = try body.withUnsafeBufferPointer { try EventList($0, maximum: 9) }
-      var batch = Batch(body, list, EventCheck(counts: counts, now: now), shares: .full, ids: &ids)
+      var batch = Batch(body, list, EventCheck(counts: counts, now: now), ids: &ids)
       unapplied.refuse(in: &batch, given: WriteFacts(), gone: gone)
       return batch.entries.map { if case .failure(let refusal) = $0.result { refusal.code } else { nil } }
     }

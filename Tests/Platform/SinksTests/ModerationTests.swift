@@ -176,5 +176,4 @@ extension World {
   try world.add(2, .unshare(post))
   try world.add(3, .delete(shares[1]))
   #expect(try Array(world.reader.originals(Set(shares.map { .id($0) })).values) == [post, post])
-  #expect(try world.reader.reduceShares(into: Set<PostID>()) { $0.insert($1) } == Set(shares))
 }

@@ -191,7 +191,6 @@ func hiddenPeopleAppearInNoAnswer(_ kind: Bond.Kind, _ store: Store) throws {
   let world = try World(store)
   let post = try world.add(1, .post(text: "original"))
   let shares = try (0..<3).map { _ in try world.add(2, .share(post)) }
-  #expect(try world.reader.reduceShares(into: [PostID]()) { $0.append($1) }.sorted() == shares)
   try world.add(4, .follow(3))
   try world.add(3, .share(shares[1]))
   try world.add(2, .delete(shares[0]))

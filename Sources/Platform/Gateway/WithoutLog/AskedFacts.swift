@@ -8,7 +8,8 @@ import Visibility
 
 /// The facts of a gateway that does not read the log. It loads nothing at its start, and asks the timeline's results
 /// for each group of writes. While they cannot tell, it puts off the events whose harm nothing could undo, and checks
-/// the others against its own recent events. It runs on the loop's thread.
+/// the others against its own recent events. Other gateways use only its search for originals. It runs on the loop's
+/// thread.
 final class AskedFacts {
   /// Whether results with this progress have all that a partition had at a time, in milliseconds of the monotonic clock.
   typealias Completeness = (PartitionName, SocialReader.Progress?, _ time: Int64) -> Bool
@@ -37,6 +38,8 @@ final class AskedFacts {
   private var attempts: [() -> Void] = []
   /// The posts above some events that this gateway has written lately.
   var recentThreads: ([Event]) -> Threads = { _ in Threads() }
+  /// Whether an id that the results lack is certainly not a share's.
+  var rulesOutShare: (PostID, PartitionName, _ applied: Int64, _ areCurrent: Bool) -> Bool = { $3 }
 
   static var now: Int64 { MonotonicClock.nanoseconds / 1_000_000 }
 
@@ -111,7 +114,11 @@ final class AskedFacts {
     guard !search.open.isEmpty else { return done(search.originals, true) }
     posts.ask(search.open) { [self] found in
       var search = search
-      search.learn(found?.posts) { isComplete(partition(of: $0), found?.progress[$0], since) }
+      search.learn(found?.posts) { id in
+        let name = partition(of: id.author)
+        let progress = found?.progress[id.author]
+        return rulesOutShare(id, name, progress?.next ?? 0, isComplete(name, progress, since))
+      }
       guard found != nil, !search.open.isEmpty, mayWait(since: since) else {
         return done(search.originals, search.open.isEmpty)
       }

@@ -13,14 +13,13 @@ struct OriginalSearch {
 
   init(_ references: Set<PostReference>, own: Set<PostID>) { (open, self.own) = (references, own) }
 
-  /// `posts` is nil if the look-up has failed. `isComplete` tells whether the results had all that an author wrote
-  /// before the request.
-  mutating func learn(_ posts: [PostReference: PostID]?, isComplete: (UserID) -> Bool) {
+  /// `posts` is nil if the look-up has failed. `isNoShare` judges an id that the results lack.
+  mutating func learn(_ posts: [PostReference: PostID]?, isNoShare: (PostID) -> Bool) {
     for reference in open {
       if let original = posts?[reference] {
         originals[reference] = original
       } else if case .id(let id) = reference {
-        guard own.contains(id) || posts != nil && isComplete(id.author) else { continue }
+        guard own.contains(id) || posts != nil && isNoShare(id) else { continue }
         originals[reference] = id
       } else if posts == nil {
         continue

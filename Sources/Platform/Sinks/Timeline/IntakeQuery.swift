@@ -5,33 +5,26 @@ import Visibility
 
 /// What a gateway asks before it writes an event.
 extension SocialReader {
-  /// Adds the id of every share, also of undone ones, to a summary, in little memory.
-  public func reduceShares<Summary: Sendable>(into initial: Summary, _ add: (inout Summary, PostID) -> Void)
-    throws(DatabaseError) -> Summary
-  {
-    try view { view throws(DatabaseError) in
-      var summary = initial
-      let shares = "SELECT user, id FROM post INDEXED BY post_share WHERE kind = \(post: .share)"
-      try view.rows.scan(shares + " UNION ALL SELECT user, id FROM unshared") { row in
-        if let share = row.entry(0) { add(&summary, share) }
-      }
-      return summary
-    }
+  /// The newest posts, without comments and shares.
+  package func newestPosts(count: Int) throws(DatabaseError) -> [PostID] {
+    try view { view throws(DatabaseError) in try view.newestPosts(in: [0..<Int64.max], count: count) }
   }
 
-  /// Adds every deleted post or account and every blocked user to a summary, each with the user who did it.
+  /// Adds every deleted post or account and every blocked user to a summary, each with the user who did it. If it
+  /// adds `limit` or more, some may be missing.
   public func reduceBarriers<Summary: Sendable>(
-    into initial: Summary, _ add: (inout Summary, UserID, Bond.Target) -> Void
+    into initial: Summary, limit: Int = .max, _ add: (inout Summary, UserID, Bond.Target) -> Void
   )
     throws(DatabaseError) -> Summary
   {
     try view { view throws(DatabaseError) in
       var summary = initial
-      try view.rows.scan("SELECT user, id FROM amend WHERE text IS NULL") { row in
+      try view.rows.scan("SELECT user, id FROM amend WHERE text IS NULL LIMIT \(limit)") { row in
         if let post = row.entry(0) { add(&summary, post.author, .post(post)) }
       }
-      try view.rows.scan("SELECT user FROM gone") { add(&summary, $0.user(0), .user($0.user(0))) }
-      try view.rows.scan("SELECT user, target FROM bond INDEXED BY bond_blocker WHERE kind = \(bond: .block)") { row in
+      try view.rows.scan("SELECT user FROM gone LIMIT \(limit)") { add(&summary, $0.user(0), .user($0.user(0))) }
+      let blocks = "SELECT user, target FROM bond INDEXED BY bond_blocker WHERE kind = \(bond: .block)"
+      try view.rows.scan("\(blocks) LIMIT \(limit)") { row in
         add(&summary, row.user(0), .user(row.user(1)))
       }
       return summary
