@@ -36,6 +36,7 @@ class NotificationReceiver:
         self.secret_file = secret_file
         secret_file.write_text(self.secret + "\n")
         self.status: Callable[[Request], int | None] = lambda _: 204
+        self.extra_headers = b""
         self.accepted: list[Request] = []
         self.refused: list[Request] = []
         answer = self._answer
@@ -70,5 +71,5 @@ class NotificationReceiver:
         status = self.status(request)
         (self.accepted if status == 204 else self.refused).append(request)
         if status is not None:
-            connection.wfile.write(b"HTTP/1.1 %d -\r\nContent-Length: 0\r\n\r\n" % status)
+            connection.wfile.write(b"HTTP/1.1 %d -\r\nContent-Length: 0\r\n%s\r\n" % (status, self.extra_headers))
         return status is not None

@@ -152,6 +152,17 @@ def test_notifications_outlast_an_outage_and_a_kill_and_are_judged_again(app, re
     assert app.news() == [("ada", "follow", "cy")]
 
 
+def test_retry_after_is_respected_and_a_mention_keeps_its_id(app, receiver):
+    receiver.extra_headers = b"Retry-After: 3\r\n"
+    receiver.status = lambda _: 204 if receiver.refused else 429
+    greeting = app.publish("bob", "Hello, @ada")
+    until(lambda: receiver.accepted, 60, "the mention is sent again")
+    assert receiver.accepted[0].arrival - receiver.refused[0].arrival >= 2.99
+    for text in ("Hello", "Hello again, @ada"):
+        app.gateway.post(reaction("edit", "bob", greeting, text=text))
+    assert app.news() == [("ada", "mention", "bob")]
+
+
 def test_nothing_is_sent_before_the_results_have_the_mute(app, receiver):
     app.finish()
     app.run("kill", "timeline")

@@ -1,11 +1,14 @@
 import Feeds
+import Primitives
 import Sinks
 import Social
 import Testing
 
+@testable import Gateway
+
 /// An outbox with so many follows of user 1, which were read at the time 0. Each has its offset as its arrival.
-private func outbox(follows count: Int) -> Outbox {
-  var outbox = Outbox()
+private func outbox(follows count: Int, seed: UInt64 = 1) -> Outbox {
+  var outbox = Outbox(jitter: RandomSource(seed: seed))
   outbox.begin(at: [0: 0])
   for offset in 0..<Int64(count) {
     let follow = Event(id: EventID(atLeast: offset), user: 2, .follow(1))
@@ -34,6 +37,50 @@ extension Outbox {
     ]
     #expect(tried == [100, 1, 0, 1, 99])
     #expect(outbox.finished == [0: 100])
+  }
+
+  /// The receiver takes 20 requests in each second.
+  @Test(arguments: [nil, 0, 7000] as [Int64?], 1...3 as ClosedRange<UInt64>)
+  func aRateLimitIsRespectedAndNothingIsLost(retryAfter: Int64?, seed: UInt64) {
+    var outbox = outbox(follows: 300, seed: seed)
+    _ = outbox.tryAll(at: 1, .throttled(milliseconds: retryAfter))
+    var refusals: [Int64] = [1]
+    var requests: [Int64: Int] = [:]
+    for now in stride(from: Int64(20), to: 200_000, by: 20) {
+      let due = outbox.take(horizon: now, now: now)
+      if !due.isEmpty { #expect(now >= refusals[refusals.count - 1] + max(1000, retryAfter ?? 0)) }
+      for (ticket, _) in due {
+        _ = outbox.address(ticket, to: [1], now: now)
+        requests[now / 1000, default: 0] += 1
+        let isRefused = requests[now / 1000, default: 0] > 20
+        if isRefused { refusals.append(now) }
+        outbox.note(isRefused ? .throttled(milliseconds: retryAfter) : .accepted, of: ticket, for: 1, now: now)
+      }
+    }
+    #expect(outbox.finished == [0: 300])
+    #expect(refusals.count < 100)
+  }
+
+  @Test func eventsThatFailedTogetherReturnAtDifferentTimes() {
+    var outbox = outbox(follows: 30)
+    _ = outbox.tryAll(at: 1, .failed)
+    let counts = (2...Int64(700)).map { outbox.tryAll(at: $0, .accepted) }
+    #expect(counts.reduce(0, +) == 30)
+    #expect(counts.allSatisfy { $0 < 5 })
+  }
+
+  @Test func responsesAreClassifiedByStatusAndRetryAfter() {
+    func outcome(_ status: Int, _ header: String?) -> Outbox.Outcome {
+      Outbox.Outcome(status: status, retryAfter: header, now: 784_111_770)
+    }
+    #expect(outcome(204, "5") == .accepted)
+    #expect(outcome(500, nil) == .failed)
+    #expect(outcome(504, nil) == .overloaded)
+    #expect(outcome(503, "10") == .throttled(milliseconds: 10_000))
+    #expect(outcome(429, "Sun, 06 Nov 1994 08:49:37 GMT") == .throttled(milliseconds: 7000))
+    #expect(outcome(429, "Sat, 05 Nov 1994 08:49:37 GMT") == .throttled(milliseconds: 0))
+    #expect(outcome(429, "99999999999999999999") == .throttled(milliseconds: 3_600_000))
+    for header in [nil, "", "-1", "soon"] { #expect(outcome(429, header) == .throttled(milliseconds: nil)) }
   }
 
   @Test func aSecondTryLeavesOutThoseWhoWereServed() {

@@ -10,16 +10,19 @@ package struct Outbox {
   /// Names one try of one event.
   package typealias Ticket = Int
 
-  package enum Outcome: Sendable {
+  package enum Outcome: Sendable, Equatable {
     case accepted, failed
-    /// The request was not made, because it had waited too long for a connection.
+    /// The receiver's proxy has failed or timed out, which is a sign of too much load.
+    case overloaded
+    /// The receiver asks for a pause, and may have said how long.
+    case throttled(milliseconds: Int64?)
+    /// The request was not made, because it had waited too long for a connection, or a pause has begun.
     case postponed
   }
 
   /// With so many events, or bytes of their texts, the rest waits in the log.
   package static let capacity = 20_000
   private static let capacityBytes = 32 << 20
-  private static let mostUnderWay = 512
   private static let longestRest: Int64 = 30_000
   /// After so many failures in a row the receiver counts as away, and gets only one event in each `awayInterval`.
   package static let failuresUntilAway = 32
@@ -51,8 +54,11 @@ package struct Outbox {
   private var lastTicket = 0
   private var failuresInARow = 0
   private var takenAt: Int64 = 0
+  private var window = SendWindow()
+  private var jitter: RandomSource?
 
-  package init() {}
+  /// With `jitter`, each wait is up to a quarter longer, so that retries and gateways do not return all at once.
+  package init(jitter: RandomSource? = nil) { self.jitter = jitter }
 
   package var count: Int { fresh.count + underWay.count + resting.count }
   package var isFull: Bool { count >= Self.capacity || bytes >= Self.capacityBytes }
@@ -108,7 +114,7 @@ package struct Outbox {
   }
 
   private func room(now: Int64) -> Int {
-    let free = Self.mostUnderWay - underWay.count
+    let free = window.limit(now: now) - underWay.count
     guard failuresInARow >= Self.failuresUntilAway else { return free }
     return now - takenAt >= Self.awayInterval ? min(1, free) : 0
   }
@@ -148,17 +154,35 @@ package struct Outbox {
   }
 
   package mutating func note(_ outcome: Outcome, of ticket: Ticket, for recipient: UserID, now: Int64) {
+    adjustWindow(to: outcome, now: now)
     guard underWay[ticket]?.unanswered.remove(recipient) != nil else { return }
     switch outcome {
     case .accepted:
       failuresInARow = 0
       underWay[ticket]?.served.insert(recipient)
-    case .failed:
+    case .failed, .overloaded:
       failuresInARow += 1
       underWay[ticket]?.needsAnotherTry = true
-    case .postponed: underWay[ticket]?.needsAnotherTry = true
+    case .postponed, .throttled: underWay[ticket]?.needsAnotherTry = true
     }
     if underWay[ticket]?.unanswered.isEmpty == true { endTry(ticket, now: now) }
+  }
+
+  private mutating func adjustWindow(to outcome: Outcome, now: Int64) {
+    switch outcome {
+    case .accepted: window.grow()
+    case .overloaded: window.halve()
+    case .throttled(let milliseconds):
+      let isPaused = window.limit(now: now) == 0
+      let pause = jittered(milliseconds ?? (isPaused ? 0 : window.backoff))
+      window.pause(for: pause, now: now)
+    case .failed, .postponed: break
+    }
+  }
+
+  private mutating func jittered(_ milliseconds: Int64) -> Int64 {
+    let random: UInt64 = jitter?.next() ?? 0
+    return milliseconds + Int64(random % UInt64(milliseconds / 4 + 1))
   }
 
   private mutating func endTry(_ ticket: Ticket, now: Int64) {
@@ -169,7 +193,7 @@ package struct Outbox {
       return
     }
     entry.needsAnotherTry = false
-    entry.dueAt = now + entry.rest
+    entry.dueAt = now + jittered(entry.rest)
     entry.rest = min(2 * entry.rest, Self.longestRest)
     let place = resting.lastIndex { $0.dueAt <= entry.dueAt }.map { $0 + 1 } ?? resting.startIndex
     resting.insert(entry, at: place)

@@ -2,6 +2,7 @@ import Database
 import Feeds
 import KafkaClient
 import Libc
+import Primitives
 import Sinks
 import Social
 import Synchronization
@@ -17,7 +18,7 @@ final class NotificationSender {
   private let group: NotifierGroup
   private let source: NoticeSource
   private let calls: WebhookCalls
-  private var outbox = Outbox()
+  private var outbox = Outbox(jitter: RandomSource(seed: .random(in: 0...UInt64.max)))
   private var report: NotifierReport
   /// Where a group without offsets begins, in Unix milliseconds.
   private var since: Int64

@@ -77,6 +77,8 @@ extension WebhookMessage {
     // A request may be accepted between two tries.
     case .follow, .followRequest: "follow \(halfDay)"
     case .like, .share: "\(notice.kind.rawValue) \(notice.post?.description ?? "") \(halfDay)"
+    // Edits may take a mention out and put it back.
+    case .mention: (notice.post?.id ?? notice.newest).description
     default: notice.newest.description
     }
   }

@@ -31,6 +31,8 @@ final class WebhookCalls: Sendable {
     var waiting: ArraySlice<Call> = []
     var answers: [Answer] = []
     var threads = 0
+    /// Whether one of `answers` asks for a pause. No request starts until the outbox knows.
+    var isThrottled = false
   }
 
   private let state = Mutex(State())
@@ -53,6 +55,11 @@ final class WebhookCalls: Sendable {
   /// thus gets few connections, and a slow one many.
   func advance() -> [Answer] {
     let (added, answers) = state.withLock { state in
+      if state.isThrottled {
+        state.answers += state.waiting.map { Answer(call: $0, outcome: .postponed) }
+        state.waiting = []
+        state.isThrottled = false
+      }
       let added = min(state.waiting.count, max(4, state.threads), Self.mostThreads - state.threads)
       state.threads += added
       defer { state.answers = [] }
@@ -71,8 +78,10 @@ final class WebhookCalls: Sendable {
   private func nextCall(after answer: Answer?) -> Call? {
     state.withLock { state in
       if let answer { state.answers.append(answer) }
-      if state.waiting.isEmpty { state.threads -= 1 }
-      return state.waiting.popFirst()
+      if case .throttled? = answer?.outcome { state.isThrottled = true }
+      let next = state.isThrottled ? nil : state.waiting.popFirst()
+      if next == nil { state.threads -= 1 }
+      return next
     }
   }
 
@@ -82,9 +91,11 @@ final class WebhookCalls: Sendable {
     request.body = call.message.body
     request.headers = call.message.headers(secrets: call.secrets, seconds: WallClock.milliseconds / 1000)
     do throws(WebRequest.Failure) {
-      let status = try request.send(over: connections).status
-      if (200..<300).contains(status) { return Answer(call: call, outcome: .accepted) }
-      return Answer(call: call, outcome: .failed, trouble: NotifierTrouble("--notify-url answers with \(status)"))
+      let response = try request.send(over: connections)
+      let outcome = Outbox.Outcome(
+        status: response.status, retryAfter: response.headers["retry-after"], now: WallClock.milliseconds / 1000)
+      let trouble = outcome == .accepted ? nil : NotifierTrouble("--notify-url answers with \(response.status)")
+      return Answer(call: call, outcome: outcome, trouble: trouble)
     } catch {
       let problem = error.isTimeout ? "does not answer within \(Self.timeoutSeconds) s" : "cannot be reached"
       return Answer(call: call, outcome: .failed, trouble: NotifierTrouble("--notify-url \(problem)", error.reason))
