@@ -17,7 +17,7 @@ public struct Recommendation: Sendable, Equatable {
     case nearby
     /// Several people follow the recommended one.
     case popular
-    /// The recommended one has used the account.
+    /// The recommended one has used the account in the last 30 days.
     case active
   }
 
@@ -26,13 +26,16 @@ public struct Recommendation: Sendable, Equatable {
 }
 
 extension FeedReader {
-  /// Users that this user may want to follow, the best first.
-  public func recommendations(for user: UserID, limit: Int = 10) throws(DatabaseError) -> [Recommendation] {
+  /// Users that this user may want to follow, the best first. `now`: Unix milliseconds. Without it, no account counts
+  /// as fresh or as dormant.
+  public func recommendations(for user: UserID, limit: Int = 10, now: Int64? = nil) throws(DatabaseError)
+    -> [Recommendation]
+  {
     let model = try results.peopleModel()
     let tastes = try results.tastes(of: user, count: Seeker.mostTastes)
     return try read(as: user, follows: 20_000) { feed throws(DatabaseError) in
       var query = try RecommendationQuery(for: user, feed, model, tastes: tastes, limit: min(max(1, limit), 100))
-      return try query.run()
+      return try query.run(now: now)
     }
   }
 }
@@ -41,6 +44,9 @@ extension FeedReader {
 /// may name somebody, is decided from the present results.
 private struct RecommendationQuery {
   private static let newFollowerCount = 5
+  /// A user with so few followers is offered them even if they are fresh.
+  private static let fewFollowers = 2
+  private static let activeMilliseconds: Int64 = 30 * 86_400_000
 
   private let user: UserID
   private let feed: Feed
@@ -53,6 +59,10 @@ private struct RecommendationQuery {
   /// Those who must not be offered, or were already.
   private var excluded: Set<UserID>
   private var found: [Recommendation] = []
+  /// Fresh accounts for which nobody vouches. They only fill the rest of the list.
+  private var deferred: [Recommendation] = []
+  private var fresh: FreshAccounts?
+  private var activeSince = Int64.min
 
   init(for user: UserID, _ feed: Feed, _ model: PeopleModel, tastes: [UserID], limit: Int) throws(DatabaseError) {
     self.user = user
@@ -78,13 +88,17 @@ private struct RecommendationQuery {
     self.tastes = tastes.filter { !closed.contains($0) && !unwanted.contains($0) }
   }
 
-  mutating func run() throws(DatabaseError) -> [Recommendation] {
+  mutating func run(now: Int64?) throws(DatabaseError) -> [Recommendation] {
     let ranked = model.leads(for: user, following: friends, newFollowers: newFollowers, tastes: tastes, excluded: excluded)
+    if let now {
+      fresh = try FreshAccounts(feed, candidates: ranked.map(\.user), now: now)
+      activeSince = now - Self.activeMilliseconds
+    }
     if ranked.count(where: \.isNear) < 10 { try offer(presentNeighbours()) }
     try offer(ranked)
     if flaw("only the model finds strangers") { return found }
     if found.count < limit { try offer(strangers()) }
-    return found
+    return Array((found + deferred).prefix(limit))
   }
 
   /// Friends of friends and followers, for a user whose surroundings are newer than the model, or private.
@@ -114,11 +128,22 @@ private struct RecommendationQuery {
     var rest = leads.filter { !excluded.contains($0.user) }[...]
     var count = limit - found.count
     while found.count < limit, !rest.isEmpty {
-      for one in try checked(Array(rest.prefix(count))) where found.count < limit {
-        if excluded.insert(one.user).inserted { found.append(one) }
+      let fit = try checked(Array(rest.prefix(count)))
+      let unvouched = try fresh?.unvouched(among: fit.filter(needsVouching).map(\.user)) ?? []
+      for one in fit where found.count < limit {
+        guard excluded.insert(one.user).inserted else { continue }
+        if unvouched.contains(one.user) { deferred.append(one) } else { found.append(one) }
       }
       rest = rest.dropFirst(count)
       count *= 2
+    }
+  }
+
+  private func needsVouching(_ one: Recommendation) -> Bool {
+    switch one.reason {
+    case .followedBy: false
+    case .followsYou: newFollowers.count > Self.fewFollowers
+    case .because, .nearby, .popular, .active: true
     }
   }
 
@@ -141,7 +166,7 @@ private struct RecommendationQuery {
     }
     let fit = users.indices.filter { present.contains(users[$0]) && !locked.contains(users[$0]) }
     let all = fit.map { Recommendation(user: users[$0], reason: reason($0)) }
-    let active = try feed.view.active(among: Set(all.filter { $0.reason == .active }.map(\.user)))
+    let active = try feed.view.active(among: Set(all.filter { $0.reason == .active }.map(\.user)), since: activeSince)
     return all.filter { $0.reason != .active || active.contains($0.user) }
   }
 

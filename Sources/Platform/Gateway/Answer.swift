@@ -82,7 +82,7 @@ extension Question {
       out.json.member("unread", Int64(unread.count))
       out.json.member("more", unread.hasMore)
     case .saved(let user, let before): try out.page(reader.saved(by: user, limit: limit, before: before))
-    case .recommendations(let user): try out.recommendations(reader.recommendations(for: user, limit: limit))
+    case .recommendations(let user): try out.recommendations(reader.recommendations(for: user, limit: limit, now: now))
     case .trends(let minutes): try out.trends(reader.trends(minutes: minutes, now: now, limit: limit))
     case .counts(let minutes, _):
       try out.counts(reader.results.counts(minutes: minutes, now: now))

@@ -9,9 +9,11 @@ extension ExpectedAnswers {
     return !logs.flatMap(\.living).contains { $0.user == viewer && $0.other == user && rejections.contains($0.type) }
   }
 
-  /// The authors whom a list with room for everybody must have.
+  /// The authors whom a list with room for everybody must have. A removed follower may be missing.
   public var authorsToSuggest: [String] {
-    Set(lasting.filter { $0.type == "post" }.map(\.user.description)).filter(maySuggest).sorted()
+    let removals = logs.flatMap(\.living).filter { $0.user == viewer && $0.type == "remove_follower" }
+    let posts = lasting.filter { post in post.type == "post" && !removals.contains { $0.other == post.user } }
+    return Set(posts.map(\.user.description)).filter(maySuggest).sorted()
   }
 
   /// Whether a follow is in force, and the viewer may know of it.

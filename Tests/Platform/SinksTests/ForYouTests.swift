@@ -35,6 +35,15 @@ extension World {
   for stranger: UserID? in [nil, .nobody, 99] { #expect(try world.forYou(stranger) == posts) }
 }
 
+@Test(arguments: Store.allCases) func aMutedThreadIsLeftOut(_ store: Store) throws {
+  let world = try World(store)
+  let posts = try world.add(each: users(1...2), .post(text: "news"))
+  try world.add(9, .muteThread(posts[0]))
+  #expect(try world.forYou(9) == [posts[1]])
+  try world.add(9, .unmuteThread(posts[0]))
+  #expect(try Set(world.forYou(9)) == Set(posts))
+}
+
 @Test(arguments: Store.allCases) func nearAuthorsComeFirst(_ store: Store) throws {
   let world = try World(store)
   try world.establish()

@@ -37,6 +37,36 @@ func aNewcomerGetsPopularAuthorsUntilRejectingThem(_ store: Store, isTrained: Bo
   #expect(try world.differences() == [])
 }
 
+@Test(arguments: Store.allCases, [false, true])
+func freshAccountsThatFollowEachOtherComeLast(_ store: Store, isTrained: Bool) throws {
+  let world = try World(store)
+  func firstTen() throws -> Set<UserID> {
+    Set(try world.reader.feeds.recommendations(for: 99, now: world.now).map(\.user))
+  }
+  let honest = users(1...12)
+  let ring = users(101...112)
+  try world.send(together: honest.map { world.event($0, .post(text: "news")) })
+  try world.follow(honest, by: users(21...23))
+  world.wait(hours: 48)
+  try world.send(together: ring.map { world.event($0, .post(text: "spam")) })
+  for member in ring { try world.follow(ring.filter { $0 != member } + [99], by: [member]) }
+  if isTrained { try world.reader.buildModel() }
+  #expect(try firstTen().count == 10)
+  #expect(try firstTen().isDisjoint(with: ring))
+  try world.add(1, .follow(105))
+  #expect(try firstTen().intersection(ring) == [105], "an established account can vouch for a newcomer")
+}
+
+@Test(arguments: Store.allCases) func dormantAccountsAndRemovedFollowersAreNotOffered(_ store: Store) throws {
+  let world = try World(store)
+  try world.add(1, .post(text: "long ago"))
+  world.wait(hours: 31 * 24)
+  for author in users(2...3) { try world.add(author, .post(text: "today")) }
+  try world.add(3, .follow(9))
+  try world.add(9, .removeFollower(3))
+  #expect(try world.reader.feeds.recommendations(for: 9, now: world.now).map(\.user) == [2])
+}
+
 @Test(arguments: Store.allCases) func theSecondUserIsOfferedTheFirst(_ store: Store) throws {
   let world = try World(store)
   try world.add(user("ada"), .profile([.name: "Ada"]))

@@ -79,7 +79,7 @@ extension Feed {
     // One more than the limit shows that there is a next page.
     while posts.count <= limit, !rest.isEmpty {
       let count = limit - posts.count + 5
-      posts += try visible(Array(rest.prefix(count))).compactMap(\.self)
+      posts += try visible(Array(rest.prefix(count))).compactMap(\.self).filter { !$0.isThreadMuted }
       rest = rest.dropFirst(count)
     }
     var next = position

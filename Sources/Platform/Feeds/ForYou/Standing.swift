@@ -23,7 +23,7 @@ struct Standing {
   /// `reactors` has the people who reacted to each post.
   init(posts: [PostID], reactors: [[UserID]], firstStamps: [UserID: Int64], now: Int64) {
     ages = firstStamps.mapValues { max(0, now - $0) }
-    earlyMilliseconds = min(Self.provenMilliseconds, (ages.values.max() ?? 0) / 2)
+    earlyMilliseconds = Self.freshMilliseconds(oldest: ages.values.max() ?? 0)
     for (post, people) in zip(posts, reactors) {
       for user in people where !isProven(user) {
         given[user, default: 0] += 1
@@ -31,6 +31,9 @@ struct Standing {
       }
     }
   }
+
+  /// The age below which an account is fresh, given that of the oldest one.
+  static func freshMilliseconds(oldest: Int64) -> Int64 { min(provenMilliseconds, oldest / 2) }
 
   private func isProven(_ user: UserID) -> Bool { ages[user, default: 0] >= Self.provenMilliseconds }
   private func isFresh(_ user: UserID) -> Bool { ages[user, default: 0] < earlyMilliseconds }
