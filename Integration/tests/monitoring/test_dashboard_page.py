@@ -10,6 +10,7 @@ import urllib.parse
 import pytest
 from playwright.sync_api import expect
 
+from support.accessibility import serious_violations
 from support.browser import Browser, screenshot, tile, verdict
 from support.fake_dashboard import FakeDashboard
 from support.paths import ROOT
@@ -86,8 +87,8 @@ def message(offset, value, partition=0, **fields):
 
 def test_a_verdict_has_its_word_icon_and_figures(browser):
     expected = {
-        "healthy": {"brokers": "3/3", "controller": "1", "tolerance": "1", "offline": "0", "undermin": "0", "underreplicated": "0"},
-        "degraded": {"brokers": "2/3", "controller": "1", "tolerance": "0", "offline": "0", "undermin": "0", "underreplicated": "57"},
+        "healthy": {"brokers": "3/3", "controller": "node 1", "tolerance": "1", "offline": "0", "undermin": "0", "underreplicated": "0"},
+        "degraded": {"brokers": "2/3", "controller": "node 1", "tolerance": "0", "offline": "0", "undermin": "0", "underreplicated": "57"},
         "unavailable": {"brokers": "1/3", "controller": "none", "tolerance": "blocked", "offline": "38", "undermin": "57"},
         "down": {"brokers": "0/3", "controller": "none", "tolerance": "blocked", "offline": "57", "undermin": "57", "events": "–"},
     }
@@ -99,6 +100,7 @@ def test_a_verdict_has_its_word_icon_and_figures(browser):
                 for broker in (2, 3):
                     said = re.compile(rf"broker {broker} \(leader of 19 partitions\) has not responded")
                     expect(page.locator("#verdict")).to_contain_text(said)
+            page.click("#verdict-more")
             # The list must not repeat reasons from the sentence.
             sentence = page.inner_text("#verdict-sentence").lower()
             assert not [text for text in page.locator("#verdict-reasons li").all_inner_texts() if text.lower() in sentence]
@@ -139,7 +141,7 @@ def test_a_broker_counts_once_it_takes_part_and_is_green_once_it_runs(browser):
 
 def test_share_groups_show_their_figures_or_that_they_are_unknown(browser: Browser) -> None:
     window = {"topic": "jobs", "partition": 0, "member": "m1", "client": "resizer"}
-    figures = {"redeliveries": 8, "givenUp": 2, "deadLetters": 1, "lost": 0, "fullWindows": [window]}
+    figures = {"redeliveries": 8, "rejected": 4, "givenUp": 2, "deadLetters": 1, "lost": 0, "fullWindows": [window]}
     group = {"type": "share", "progress": "OK", "since": 0, "members": 3}
     groups = [group | {"name": "on-kafka"}, group | {"name": "ours", "lag": 5, "share": figures}]
     with FakeDashboard("healthy", paced=False) as fake, browser.page(fake.address) as page:
@@ -147,7 +149,7 @@ def test_share_groups_show_their_figures_or_that_they_are_unknown(browser: Brows
         altered(fake, "model", lambda model: model.update(groups=groups))
         fake.step()
         expect(page.locator("#shares-rows tr > *")).to_have_text(
-            ["on-kafka", "3", *"––––––", "ours", "3", "5", "8", "2", "1", "0", "full window: jobs-0 held by resizer (m1)"]
+            ["on-kafka", "3", *"–––––––", "ours", "3", "5", "8", "4", "2", "1", "0", "full window: jobs-0 held by resizer (m1)"]
         )
 
 
@@ -264,7 +266,7 @@ def test_the_platform_shows_what_users_find(browser):
         rows = live(page).locator("#consumers-rows tr")
         expect(rows.first).to_contain_text(re.compile(r"gateway http://127.0.0.1:8081\s*can post"))
         expect(rows.filter(has_text="search-index")).to_contain_text(re.compile(r"stale.*paused.*12 s"))
-        expect(page.locator("#consumers-summary")).to_have_text("1 gateway, 5 consumers, 1 in trouble")
+        expect(page.locator("#consumers-summary")).to_have_text("1 gateway, 5 consumers, 1 unhealthy")
 
 
 def test_the_platform_shows_its_database_and_all_processes(browser):
@@ -276,7 +278,7 @@ def test_the_platform_shows_its_database_and_all_processes(browser):
             rows = live(page).locator("#consumers-rows tr")
             expect(rows.filter(has_text="database db1:5432")).to_contain_text("primary")
             expect(rows.filter(has_text="timeline on db2")).to_contain_text("silent")
-            expect(page.locator("#consumers-summary")).to_contain_text("2 database servers, 3 in trouble")
+            expect(page.locator("#consumers-summary")).to_contain_text("2 database servers, 3 unhealthy")
 
 
 def test_without_any_answer_the_page_shows_no_cluster(browser):
@@ -370,7 +372,7 @@ def test_the_timeline_is_read_zoomed_and_paused_by_keyboard(browser):
         for _ in range(5):
             page.keyboard.press("ArrowLeft")
         text = slider.get_attribute("aria-valuetext")
-        assert re.search(r"degraded, in [\d,]+/s, out .*median of 10 s .* ms, slowest of 1 s ", text), text
+        assert re.search(r"degraded, in [\d,]+/s, out .*p50 .* ms, max ", text), text
         page.keyboard.press("Home")
         assert slider.get_attribute("aria-valuenow") == "0"
         page.keyboard.press("Escape")
@@ -488,6 +490,25 @@ def test_tab_reaches_everything_with_a_visible_focus(browser):
         expect(page.locator("#panel-partitions")).to_be_visible()
         page.keyboard.press("ArrowRight")
         expect(page.locator("#panel-settings")).to_contain_text("min.insync.replicas")
+
+
+def test_the_events_are_one_tab_stop(browser):
+    with FakeDashboard("degraded") as fake, browser.page(fake.address) as page:
+        events = live(page).locator("#timeline-events button")
+        events.first.press("ArrowDown")
+        expect(events.nth(1)).to_be_focused()
+        expect(page.locator("#timeline-events [tabindex='0']")).to_have_count(1)
+
+
+@pytest.mark.long
+@pytest.mark.may_skip
+@pytest.mark.parametrize(
+    "state, theme, size", [("healthy", "light", "wide"), ("degraded", "dark", "wide"), ("unavailable", "light", "narrow")]
+)
+def test_axe_finds_nothing_serious(browser, state, theme, size):
+    with FakeDashboard(state, allow_actions=True) as fake, browser.page(fake.address + "#topic/posts", theme, size) as page:
+        expect(live(page).locator(".messages tbody tr").first).to_be_visible()
+        assert serious_violations(page) == []
 
 
 def test_a_dialog_keeps_and_returns_the_focus(browser):
@@ -736,6 +757,10 @@ def test_every_state_fits_a_wall_and_a_telephone(browser, state):
             screenshot(page, f"{state}-dark-wall")
         with browser.page(fake.address, theme="light", size="narrow", reduced_motion="reduce") as page:
             verdict(live(page), STATES[state])
+            banner = page.locator("#verdict").bounding_box()
+            assert banner["height"] < 740 / 2 and page.evaluate("document.documentElement.scrollHeight") < 3000
+            page.click("#groups h2 button")
+            page.click("nav a[href='#topics']")
             page.locator("#topics .disclosure").first.click()
             expect(page.locator(".messages tbody tr").first).to_be_visible()
             assert page.evaluate("document.documentElement.scrollWidth") <= 360

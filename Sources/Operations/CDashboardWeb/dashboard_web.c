@@ -82,6 +82,9 @@ static const struct dashboard_web_file files[] = {
     {"/sections.css", "text/css; charset=utf-8", (text){
 #embed "../Dashboard/Web/sections.css" suffix(, 0)
     }},
+    {"/sections.js", "text/javascript; charset=utf-8", (text){
+#embed "../Dashboard/Web/sections.js" suffix(, 0)
+    }},
     {"/shares.js", "text/javascript; charset=utf-8", (text){
 #embed "../Dashboard/Web/shares.js" suffix(, 0)
     }},

@@ -102,6 +102,9 @@ extension MessageSearch {
     guard before.isEmpty || isNewest && partition == nil else {
       throw APIError(400, "bad_query", "before needs from=newest, and cannot be combined with partition")
     }
+    let probes = request.query("probes") ?? "show"
+    guard probes == "show" || probes == "hide" else { throw APIError(400, "bad_query", "probes must be show or hide") }
+    hidesProbes = probes == "hide"
     key = Array((request.query("key") ?? "").utf8)
     value = Array((request.query("value") ?? "").utf8)
     guard key.count <= 1024, value.count <= 1024 else {

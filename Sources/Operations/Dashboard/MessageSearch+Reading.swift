@@ -104,6 +104,7 @@ extension MessageSearch {
         guard stretch.scanned < budget.records, isNewest || stretch.messages.count < limit else { return false }
         stretch.scanned += 1
         guard Self.contains(record.key, key), Self.contains(record.value, value) else { return true }
+        if hidesProbes, Self.isProbe(record.value) { return true }
         stretch.messages.append(try MessagesAnswer.Message(record, partition: partition, valueMax: Self.valueMax))
         if isNewest, stretch.messages.count >= 2 * limit {
           stretch.messages.removeFirst(stretch.messages.count - limit)
@@ -113,6 +114,13 @@ extension MessageSearch {
       guard stretch.next > before else { break }
     }
     return stretch
+  }
+
+  /// Gateways write these with the type directly after the id: `{"id":"UUID","type":"probe"}`.
+  private static func isProbe(_ value: UnsafeRawBufferPointer?) -> Bool {
+    guard let value, value.starts(with: #"{"id":""#.utf8) else { return false }
+    let afterID = value.dropFirst(#"{"id":""#.utf8.count + 36)
+    return afterID.elementsEqual(#"","type":"probe"}"#.utf8) || afterID.starts(with: #"","type":"stream_mark","#.utf8)
   }
 
   private static func contains(_ bytes: UnsafeRawBufferPointer?, _ pattern: [UInt8]) -> Bool {

@@ -29,6 +29,8 @@ struct MessageSearch {
   /// Bytes that the key or value must contain. Empty for any.
   var key: [UInt8] = []
   var value: [UInt8] = []
+  /// Whether to skip the records that gateways write for their own use.
+  var hidesProbes = false
 
   var isNewest: Bool { if case .newest = from { true } else { false } }
   var hasFilter: Bool { !key.isEmpty || !value.isEmpty }

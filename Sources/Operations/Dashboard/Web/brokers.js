@@ -14,7 +14,7 @@ const columns = [
   { name: "id", label: "Id", class: "number" },
   { name: "role", label: "Role", class: "nowrap", title: "In the KRaft quorum" },
   { name: "state", label: "State" },
-  { name: "leaders", label: "Leads", class: "number", title: "Partitions that this broker leads" },
+  { name: "leaders", label: "Leaders", class: "number", title: "Partitions that this broker leads" },
   { name: "insync", label: "In sync", class: "number", title: "Replicas in sync, out of all its replicas" },
   { name: "events", label: "Events/s", class: "number", width: 6 },
   { name: "bytes", label: "Bytes/s", class: "number", width: 8, title: "Bytes per second in and out" },
@@ -91,8 +91,8 @@ function makeRow() {
 function setRole(cell, broker) {
   const role = broker.isController ? "controller" : broker.isVoter === undefined ? unknown : broker.isVoter ? "voter" : broker.isStandby ? "standby" : "observer";
   const text = broker.standing ? `${role}, ${cut(broker.standing, 20)}` : role;
-  if (cell.role === text) return;
-  cell.role = text;
+  if (cell.shownRole === text) return;
+  cell.shownRole = text;
   cell.replaceChildren(...(role === "controller" ? [icon("crown"), " "] : []), text);
 }
 

@@ -9,7 +9,7 @@ const right = 10;
 const strip = 30; // two rows of glyphs
 const band = 7; // the verdict, second by second
 const axis = 20;
-const gap = 22;
+const gap = 32;
 const font = '11px Inter, system-ui, -apple-system, "Segoe UI", Roboto, sans-serif';
 
 /** Lanes from top to bottom: title, note, share of the height, series and scale. The scale always reaches at least
@@ -20,12 +20,12 @@ const lanes = [
     { key: "eventsInPerSecond", colour: "chart-in", style: "line", width: 2 },
     { key: "targetPerSecond", colour: "muted", style: "dashes" },
   ], scale: linear, least: 10, label: short },
-  { title: "write latency (log)", note: "line: median of 10 s; dots: the slowest of each second", share: 0.34, series: [
+  { title: "produce latency (log scale)", note: "line: p50 over 10 s; dots: maximum per second", share: 0.34, series: [
     { key: "produceMax", colour: "chart-max", style: "dots" },
     { key: "producePercentile50", colour: "chart-p50", style: "line", width: 2 },
   ], scale: logarithmic, label: latencyTick },
   { title: "errors per second", share: 0.14, series: [{ key: "errorsPerSecond", colour: "chart-error", style: "bars" }], scale: linear, least: 1, label: short },
-  { title: "lag in seconds", share: 0.18, series: [{ key: "lagMilliseconds", colour: "chart-lag", style: "area" }], scale: linear, divide: 1000, least: 1, label: short },
+  { title: "consumer lag in seconds", share: 0.18, series: [{ key: "lagMilliseconds", colour: "chart-lag", style: "area" }], scale: linear, divide: 1000, least: 1, label: short },
 ];
 
 /** Uses only one unit: "100 s" fits beside the axis, "1 min 40 s" does not. */
@@ -178,10 +178,10 @@ function drawTitle(context, plan, lane, place, points, colours) {
   context.textBaseline = "bottom";
   context.strokeStyle = colours.surface;
   context.lineWidth = 4;
-  context.strokeText(text, plan.plot.left, place.top - 2);
+  context.strokeText(text, plan.plot.left, place.top - 8);
   context.lineWidth = 1;
   context.fillStyle = colours.muted;
-  context.fillText(text, plan.plot.left, place.top - 2);
+  context.fillText(text, plan.plot.left, place.top - 8);
 }
 
 

@@ -4,12 +4,12 @@ import { byId, element, keep, setHidden, setPill, setText, tableHead, tableRow }
 import { count, cut, lagSpan, plural } from "./format.js";
 
 const columns = [
-  { name: "name", label: "Part", class: "name" },
+  { name: "name", label: "Component", class: "name" },
   { name: "users", label: "For users", width: 14, title: "What the gateway's probe finds" },
   { name: "state", label: "Process", width: 14 },
   { name: "lag", label: "Lag", class: "number", width: 10, title: "Events that its group has not committed yet" },
   { name: "behind", label: "Behind", class: "number", width: 11, title: "Age of the oldest event that is missing in the results" },
-  { name: "aside", label: "Set aside", class: "number", width: 8, title: "Records that are not valid events" },
+  { name: "aside", label: "Quarantined", class: "number", width: 8, title: "Records that are not valid events" },
   { name: "errors", label: "Errors", class: "number", width: 6, title: "Reported errors and crashes" },
 ];
 
@@ -20,13 +20,13 @@ const findings = {
   ready: ["good", "healthy", "can post"], starting: ["idle", "unknown", "starting"],
   failing: ["bad", "unavailable", "cannot post"], down: ["bad", "unavailable", "down"],
   current: ["good", "healthy", "current"], stale: ["warn", "degraded", "stale"], unreadable: ["bad", "unavailable", "unreadable"],
-  primary: ["good", "healthy", "primary"], standby: ["good", "healthy", "standby"], away: ["bad", "unavailable", "away"],
+  primary: ["good", "healthy", "primary"], standby: ["good", "healthy", "standby"], away: ["bad", "unavailable", "unreachable"],
 };
 
 export function showConsumers(model) {
   const consumers = (model.consumers ?? []).slice(0, 50).map((one) => ({ ...one, finding: one.results }));
   const gateways = (model.platform?.gateways ?? []).slice(0, 20).map((one) => (
-    { name: `gateway ${one.url ?? ""}`.trim(), isGateway: true, state: one.process, finding: one.state, trouble: one.trouble }));
+    { name: `gateway ${one.url ?? ""}`.trim(), url: one.url, isGateway: true, state: one.process, finding: one.state, trouble: one.trouble }));
   const servers = (model.platform?.database?.servers ?? []).map((one) => (
     { name: `database ${one.address}`, isGateway: true, state: one.role === "away" ? "silent" : "running", finding: one.role }));
   // With a database, each part runs on several machines.
@@ -39,7 +39,7 @@ export function showConsumers(model) {
   const troubled = parts.filter((one) =>
     one.trouble !== undefined || ["paused", "stopped", "silent"].includes(one.state) || ["warn", "bad"].includes(findings[one.finding]?.[0])).length;
   const summary = [gateways.length && plural(gateways.length, "gateway"), consumers.length && plural(consumers.length, "consumer"),
-    servers.length && plural(servers.length, "database server"), troubled && `${troubled} in trouble`];
+    servers.length && plural(servers.length, "database server"), troubled && `${troubled} unhealthy`];
   setText(byId("consumers-summary"), summary.filter(Boolean).join(", "));
   // Running consumers are shown in green only while the cluster works.
   const isServed = model.verdict.word === "healthy" || model.verdict.word === "degraded";
@@ -49,7 +49,8 @@ export function showConsumers(model) {
 function makeRow(consumer) {
   const row = tableRow(columns, "name");
   row.trouble = element("small");
-  row.named.name.append(element("span", { text: cut(consumer.name, 60) }), " ", row.trouble);
+  const link = /^https?:\/\//.test(consumer.url) && element("a", { href: consumer.url, target: "_blank", rel: "noreferrer", text: cut(consumer.url, 60) });
+  row.named.name.append(element("span", {}, ...(link ? ["gateway ", link] : [cut(consumer.name, 60)])), " ", row.trouble);
   row.pill = element("span");
   row.named.state.append(row.pill);
   row.finding = element("span");

@@ -8,7 +8,7 @@ const listedMax = 12;
 const facts = [
   ["tolerance", "Tolerance", "How many more brokers can fail before writes are refused or there is no controller, and why", tolerance],
   ["quorum", "Quorum", "The voters, and how many records each is behind the leader", quorum],
-  ["canary", "Test events", "Written with acks=all and read back through every broker", canary],
+  ["canary", "Canary", "Records written with acks=all and read back through every broker", canary],
   ["errors", "Errors now", "Errors per second, by Kafka's error code", errors],
 ];
 
@@ -34,7 +34,7 @@ function tolerance({ tolerance: { failures, writesBlocked, reason, racks, machin
 function quorum({ controller }) {
   if (!isKnown(controller.id) && controller.voters.length === 0) return { text: "unknown" };
   const voters = controller.voters.slice(0, listedMax).map((voter) =>
-    voter.id === controller.id ? `${voter.id} (leads)` : `${voter.id} (${isKnown(voter.lag) ? `${count(voter.lag)} behind` : "unknown"})`);
+    voter.id === controller.id ? `${voter.id} (leader)` : `${voter.id} (${isKnown(voter.lag) ? `${count(voter.lag)} behind` : "unknown"})`);
   const observers = controller.observers.length ? `; ${plural(controller.observers.length, "observer")}` : "";
   const epoch = isKnown(controller.leaderEpoch) ? `epoch ${count(controller.leaderEpoch)}` : "epoch unknown";
   const mark = isKnown(controller.highWatermark) ? `, high watermark ${count(controller.highWatermark)}` : "";
@@ -51,7 +51,7 @@ function canary({ canary: { brokers, endToEndPercentile99 } }) {
     if (!broker.ok) return `broker ${broker.id}: fails${broker.error === undefined ? "" : ` (${cut(broker.error, 80)})`}`;
     return `broker ${broker.id}: ${latency(broker.produceMilliseconds)} / ${latency(broker.endToEndMilliseconds)}`;
   });
-  return { text: `${listed === brokers ? "" : `the worst of ${brokers.length}, `}acknowledged / read back after: ${each.join("; ")}; p99 read back ${latency(endToEndPercentile99)}`, tone: brokers.some((broker) => broker.ok === false) ? "warn" : undefined };
+  return { text: `${listed === brokers ? "" : `the worst of ${brokers.length}, `}produce / end-to-end latency: ${each.join("; ")}; end-to-end p99 ${latency(endToEndPercentile99)}`, tone: brokers.some((broker) => broker.ok === false) ? "warn" : undefined };
 }
 
 function errors({ traffic, canary: { brokers } }) {

@@ -14,10 +14,10 @@ const columns = [
   { name: "name", label: "Group", class: "name" },
   { name: "progress", label: "Verdict", width: 25, title: "Based on the trend of commits and lag, not on a limit for the lag" },
   { name: "lag", label: "Lag", class: "number", width: 10, title: "Events not yet committed" },
-  { name: "seconds", label: "Lag in time", class: "number", width: 11, title: "Age of the oldest event not yet committed" },
+  { name: "seconds", label: "Time lag", class: "number", width: 11, title: "Age of the oldest event not yet committed" },
   { name: "trend", label: "Trend", width: 21, title: "Lag over the last two minutes, and its change per second" },
   { name: "consumed", label: "Reads/s", class: "number", width: 7 },
-  { name: "clear", label: "Time to clear", class: "number", width: 13 },
+  { name: "clear", label: "Catch-up time", class: "number", width: 13 },
   { name: "members", label: "Members", class: "number" },
   { name: "state", label: "State", width: 22, title: "Groups with the consumer protocol of KIP-848 say so; the others are classic" },
 ];

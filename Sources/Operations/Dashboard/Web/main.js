@@ -14,6 +14,7 @@ import { showMirrors } from "./mirrors.js";
 import { showShares } from "./shares.js";
 import { partitionsThemeChanged, showPartitions, showPartitionsAge, startPartitions } from "./partitions.js";
 import { showRemedy } from "./remedy.js";
+import { startSections } from "./sections.js";
 import { Stream } from "./stream.js";
 import { startTheme } from "./theme.js";
 import { showTiles } from "./tiles.js";
@@ -130,6 +131,7 @@ function update(work) {
 }
 
 showTiles(undefined);
+startSections();
 startTimeline();
 startMachine();
 startPartitions();

@@ -12,7 +12,7 @@ const rowsMax = 2000; // rows of one search with all its older pages
 const olderMax = 500; // partitions that fit into one request
 
 /** Returns `node` (the element), `read()` (loads messages) and `partitions(n)` (sets the number of partitions). */
-export function makeMessages(topic) {
+export function makeMessages(topic, place) {
   const from = select("From", [["newest", "newest"], ["offset", "an offset"], ["time", "a time"]]);
   const partition = select("Partition", [["", "all"]]);
   const offset = field("Offset", { type: "number", min: "0", value: "0" });
@@ -20,12 +20,21 @@ export function makeMessages(topic) {
   const key = field("Key contains", { type: "search", maxlength: "200" });
   const value = field("Value contains", { type: "search", maxlength: "200" });
   const limit = select("At most", [["20", "20"], ["50", "50"], ["100", "100"], ["500", "500"]]);
+  const probes = element("input", { type: "checkbox", onchange: () => read() });
+  const linked = /^\d+$/.test(place.get("partition")) ? place.get("partition") : undefined;
+  if (linked) {
+    partition.input.append(element("option", { value: linked, text: linked }));
+    partition.input.value = linked;
+    from.input.value = "offset";
+    offset.input.value = place.get("offset");
+  }
   const note = element("p", { class: "empty", "aria-live": "polite" });
   const rows = element("tbody");
   const back = element("button", { type: "button", class: "small", text: "Search older messages", hidden: true });
   const list = element("div", { class: "scroll limited", tabindex: "0", role: "region", "aria-label": "Messages" });
   const form = element("form", { class: "message-form" }, from.label, partition.label, offset.label, time.label, key.label, value.label, limit.label,
-    element("button", { class: "primary", text: "Read" }));
+    element("button", { class: "primary", text: "Read" }),
+    element("label", { class: "check", title: "Records that gateways write to check the platform" }, probes, "show probe records"));
   const adapt = () => {
     setHidden(offset.label, from.input.value !== "offset");
     setHidden(time.label, from.input.value !== "time");
@@ -82,6 +91,7 @@ export function makeMessages(topic) {
     if (from.input.value === "time") words.set("time", String(Number.isFinite(at) ? at : Date.now() - 60_000));
     if (key.input.value !== "") words.set("key", key.input.value);
     if (value.input.value !== "") words.set("value", value.input.value);
+    if (!probes.checked) words.set("probes", "hide");
     return words;
   }
 
@@ -96,7 +106,10 @@ export function makeMessages(topic) {
   return {
     node, read,
     partitions(number) {
+      const chosen = partition.input.value;
+      partition.input.length = 1;
       for (let id = 0; id < Math.min(number, 2000); id += 1) partition.input.append(element("option", { value: String(id), text: String(id) }));
+      partition.input.value = chosen;
     },
   };
 }

@@ -12,6 +12,7 @@ import { count, cut, unknown } from "./format.js";
  *
  * @typedef {object} Figures
  * @property {number} redeliveries
+ * @property {number} [rejected]
  * @property {number} givenUp
  * @property {number} deadLetters
  * @property {number} lost
@@ -34,10 +35,11 @@ const columns = [
   { name: "members", label: "Members", class: "number", width: 8 },
   { name: "lag", label: "Lag", class: "number", width: 10, title: "Records that are not finished" },
   { name: "redeliveries", label: "Redelivered", class: "number", width: 11, title: "Deliveries that were not their record's first" },
-  { name: "givenUp", label: "Given up", class: "number", width: 9, title: "Records that have reached the limit of deliveries" },
+  { name: "rejected", label: "Rejected", class: "number", width: 9, title: "Records that a consumer has rejected" },
+  { name: "givenUp", label: "Out of attempts", class: "number", width: 9, title: "Records that have reached the delivery count limit" },
   { name: "deadLetters", label: "Dead letters", class: "number", width: 12 },
   { name: "lost", label: "Deleted", class: "number", width: 8, title: "Records that retention or a deletion took first" },
-  { name: "obstacle", label: "Held back by", class: "name", width: 24, title: "A full window is normal under load" },
+  { name: "obstacle", label: "Blocked by", class: "name", width: 24, title: "A full window is normal under load" },
 ];
 
 /** @param {{groups: Group[]}} model */
@@ -58,6 +60,7 @@ function showRow({ named }, { name, members, lag, share }) {
   setText(named.members, count(members));
   setText(named.lag, count(lag));
   setText(named.redeliveries, count(share?.redeliveries));
+  setText(named.rejected, count(share?.rejected));
   setText(named.givenUp, count(share?.givenUp));
   setText(named.deadLetters, count(share?.deadLetters));
   setText(named.lost, count(share?.lost));
@@ -70,7 +73,7 @@ function showRow({ named }, { name, members, lag, share }) {
  */
 function obstacle({ letterTrouble, waitsForBucket, fullWindows }) {
   if (letterTrouble !== undefined) return `dead letters: ${letterTrouble}`;
-  if (waitsForBucket) return "the bucket";
+  if (waitsForBucket) return "tiered storage";
   const each = fullWindows.map(({ topic, partition, member, client }) => {
     const holder = client === undefined ? member : `${client} (${member})`;
     return `${topic}-${partition}${holder === undefined ? "" : ` held by ${holder}`}`;

@@ -24,7 +24,7 @@ const tiles = [
   }],
   ["controller", "Controller", "The active controller of the KRaft quorum", (model) => {
     if (isKnown(model.controller.id)) {
-      return { value: count(model.controller.id), note: isKnown(model.controller.leaderEpoch) ? `epoch ${count(model.controller.leaderEpoch)}` : "epoch unknown", tone: "good" };
+      return { value: `node ${model.controller.id}`, note: isKnown(model.controller.leaderEpoch) ? `epoch ${count(model.controller.leaderEpoch)}` : "epoch unknown", tone: "good" };
     }
     const none = model.verdict.word === "unavailable" && model.verdict.reasons.some((reason) => reason.code === "no-controller" || reason.code === "unreachable");
     return none ? { value: "none", note: "no leader of the quorum", tone: "bad" } : absent("no answer");
@@ -55,17 +55,17 @@ const tiles = [
     const share = target > 0 ? value / target : 1;
     return { value: rate(value), note: `target ${rate(target)}`, tone: share >= 0.95 ? "good" : share >= 0.5 ? "warn" : "bad" };
   }],
-  ["latency", "Write latency", "Time until an acks=all write is acknowledged: median and slowest of the test events of the last ten seconds", (model) => {
+  ["latency", "Produce latency", "Time until an acks=all write is acknowledged: p50 and maximum of the canary records of the last ten seconds", (model) => {
     const value = model.canary.producePercentile50;
     // The median covers ten seconds. At the start of an outage it would still look good, and later there is none.
     const tried = model.canary.brokers.filter((broker) => broker.ok !== undefined);
-    if (tried.length > 0 && !tried.some((broker) => broker.ok)) return { value: unknown, note: "all test events fail", tone: "bad" };
-    if (!isKnown(value)) return absent("no test results");
+    if (tried.length > 0 && !tried.some((broker) => broker.ok)) return { value: unknown, note: "all canary records fail", tone: "bad" };
+    if (!isKnown(value)) return absent("no canary results");
     if (tried.length === 0) return absent("no answer now");
     const slow = model.verdict.reasons.find((reason) => reason.code === "canary-slow" || reason.code === "canary-failing");
     const p99 = model.canary.producePercentile99;
     const title = `p99 of five minutes: ${isKnown(p99) ? latency(p99) : "not known yet"}`;
-    return { value: latency(value), note: `slowest ${latency(model.canary.produceMax)}`, title, tone: slow ? (slow.severity === "critical" ? "bad" : "warn") : "good" };
+    return { value: latency(value), note: `p50; max ${latency(model.canary.produceMax)}`, title, tone: slow ? (slow.severity === "critical" ? "bad" : "warn") : "good" };
   }],
 ];
 

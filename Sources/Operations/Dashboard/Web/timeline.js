@@ -17,8 +17,8 @@ const listedMax = 60;
 const readings = [
   ["in", "eventsInPerSecond", "chart-in", perSecond],
   ["out", "eventsOutPerSecond", "chart-out", perSecond],
-  ["median of 10 s", "producePercentile50", "chart-p50", latency],
-  ["slowest of 1 s", "produceMax", "chart-max", latency],
+  ["p50", "producePercentile50", "chart-p50", latency],
+  ["max", "produceMax", "chart-max", latency],
   ["errors", "errorsPerSecond", "chart-error", perSecond],
   ["lag", "lagMilliseconds", "chart-lag", lagSpan],
 ];
@@ -50,6 +50,7 @@ export function startTimeline() {
   byId("timeline-out").addEventListener("click", () => zoomBy(2));
   byId("timeline-pause").addEventListener("click", pause);
   listen(byId("timeline-cursor"));
+  byId("timeline-events").addEventListener("keydown", moveInEvents);
   new ResizeObserver(() => {
     size = undefined;
     drawTimeline();
@@ -177,9 +178,26 @@ function showEvents() {
   keep(byId("timeline-events"), markers.slice(-listedMax).reverse(), (marker) => marker.number, (marker) => {
     const kind = kindOf(marker);
     return element("li", {}, element("button", {
-      class: "event", type: "button", title: `${kind.word}: go to that second`, onclick: () => moveTo(Math.floor(marker.at / 1000) * 1000),
+      class: "event", type: "button", tabindex: "-1", title: `${kind.word}: go to that second`, onclick: () => moveTo(Math.floor(marker.at / 1000) * 1000),
     }, glyph(kind), element("time", { text: clock(marker.at) }), element("span", { text: cut(marker.text, 160) })));
   });
+  const list = byId("timeline-events");
+  makeTabStop(list.querySelector(":focus") ?? list.querySelector("button"));
+}
+
+/** The list of events is a single stop for Tab (a roving tabindex). */
+function makeTabStop(button) {
+  for (const other of byId("timeline-events").querySelectorAll("button")) setAttribute(other, "tabindex", other === button ? 0 : -1);
+}
+
+function moveInEvents(event) {
+  const buttons = [...byId("timeline-events").querySelectorAll("button")];
+  const place = buttons.indexOf(event.target);
+  const next = buttons[{ ArrowDown: place + 1, ArrowUp: place - 1, Home: 0, End: buttons.length - 1 }[event.key]];
+  if (!next) return;
+  event.preventDefault();
+  makeTabStop(next);
+  next.focus();
 }
 
 // Navigation

@@ -3,8 +3,9 @@
 import { get, path, post } from "./api.js";
 import { confirm } from "./dialog.js";
 import { byId, element, field, keep, notice, setAttribute, setHidden, setText, tableHead, tableRow } from "./dom.js";
-import { count, cut, isKnown, plural, rate, unknown } from "./format.js";
+import { bytes, count, cut, isKnown, plural, rate, unknown } from "./format.js";
 import { makeMessages, makeProduce } from "./messages.js";
+import { reveal } from "./sections.js";
 
 const shownMax = 500;
 const partitionsMax = 2000;
@@ -16,6 +17,7 @@ const columns = [
   { name: "minISR", label: "Min ISR", class: "number", title: "min.insync.replicas" },
   { name: "health", label: "State", class: "nowrap", width: 19 },
   { name: "events", label: "Events", class: "number", width: 13, title: "Offsets between the start and the end of the log" },
+  { name: "size", label: "Size", class: "number", width: 9, title: "Disk space of all its replicas" },
   { name: "rate", label: "Events/s", class: "number", width: 7 },
 ];
 
@@ -48,14 +50,15 @@ export function showTopics(model, newAbout) {
   show();
 }
 
-// The page's address names the open topic, so that users can share it and reload the page.
+// The page's address names the open topic, so that users can share it and reload the page. With
+// `?partition=1&offset=5` it links to a record.
 const addressBegin = "#topic/";
 
 function follow() {
   const { hash } = window.location;
   let name;
   try {
-    name = hash.startsWith(addressBegin) ? decodeURIComponent(hash.slice(addressBegin.length)) : undefined;
+    name = hash.startsWith(addressBegin) ? decodeURIComponent(hash.slice(addressBegin.length).split("?")[0]) : undefined;
   } catch {
     name = undefined;
   }
@@ -70,13 +73,16 @@ function remember(name) {
   if (window.location.hash !== address) window.history.pushState(undefined, "", address);
 }
 
+/** To Kafka the monitor's canary topic is an ordinary one, but it is no user's. */
+const isInternal = (topic) => topic.isInternal || topic.name === "streamsocial-canary";
+
 function show() {
   const wanted = byId("topics-search").value.toLowerCase();
   const internal = byId("topics-internal").checked;
-  const matching = topics.filter((topic) => (internal || !topic.isInternal) && topic.name.toLowerCase().includes(wanted));
+  const matching = topics.filter((topic) => (internal || !isInternal(topic)) && topic.name.toLowerCase().includes(wanted));
   const shown = matching.slice(0, shownMax);
   const rest = matching.length - shown.length;
-  const hidden = internal ? 0 : topics.filter((topic) => topic.isInternal).length;
+  const hidden = internal ? 0 : topics.filter(isInternal).length;
   const counted = plural(topics.length - hidden, "topic") + (hidden > 0 ? `, and ${hidden} internal` : "");
   const total = isLost && topics.length === 0 ? "" : counted;
   setText(byId("topics-summary"), `${total}${isLost && total ? ", as last known" : ""}${rest > 0 ? `; ${rest} more match, narrow the filter` : ""}`);
@@ -106,6 +112,7 @@ function showRow(row, topic) {
   setText(named.health, state[1]);
   setAttribute(named.health, "data-tone", state[0]);
   setText(named.events, count(topic.events));
+  setText(named.size, bytes(topic.diskBytes));
   setText(named.rate, rate(topic.eventsInPerSecond));
 }
 
@@ -127,6 +134,7 @@ function toggle(name) {
   panel = makePanel(name);
   box.append(...panel.parts);
   load(name, panel);
+  reveal(box);
   box.scrollIntoView({ block: "nearest" });
 }
 
@@ -139,7 +147,8 @@ function close(name) {
 function makePanel(name) {
   const tabs = {};
   const list = element("div", { class: "segments", role: "tablist", "aria-label": `Topic ${cut(name, 100)}` });
-  const messages = makeMessages(name);
+  const [address, place] = window.location.hash.split("?");
+  const messages = makeMessages(name, new URLSearchParams(address === addressBegin + encodeURIComponent(name) ? place : ""));
   const produce = makeProduce(name);
   const contents = { messages: ["Messages", messages.node], partitions: ["Partitions", element("div")], settings: ["Settings", element("div")], produce: ["Produce", produce.node] };
   for (const [key, [label, content]] of Object.entries(contents)) {
@@ -252,7 +261,7 @@ function settingsTable(settings) {
 
 function partitionsTable(partitions) {
   return table(
-    [["Partition", "number"], ["Leader", "number"], ["Epoch", "number"], ["Replicas"], ["In sync"], ["First offset", "number"], ["End", "number"], ["Events", "number"]],
+    [["Partition", "number"], ["Leader", "number"], ["Epoch", "number"], ["Replicas"], ["ISR"], ["Start offset", "number"], ["End offset", "number"], ["Events", "number"]],
     partitions.slice(0, partitionsMax).map((partition) => [
       [String(partition.id), "number"], [partition.leader < 0 ? "none" : String(partition.leader), "number"], [count(partition.leaderEpoch), "number"],
       [partition.replicas.join(", ")], [partition.isr.join(", ") || "none"], [count(partition.start), "number"], [count(partition.end), "number"],

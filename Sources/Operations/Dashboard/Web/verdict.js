@@ -2,7 +2,7 @@
 // instead, because an old "healthy" is worse than no answer.
 
 import { byId, element, icon, keep, setAttribute, setHidden, setText } from "./dom.js";
-import { clock, clockOrDate, cut, isKnown, span } from "./format.js";
+import { clock, clockOrDate, cut, isKnown, plural, span } from "./format.js";
 
 const words = { healthy: "Healthy", degraded: "Degraded", unavailable: "Unavailable", unknown: "Unknown" };
 const reasonsMax = 6;
@@ -36,7 +36,8 @@ export function showVerdict(model, connection, age, now, trouble) {
     return `${reason.code} ${reason.severity} ${nth.get(reason.code)}`;
   }, (reason) =>
     element("li", {}, icon(severityIcons[reason.severity] ?? "info", reason.severity), element("span")),
-    (item, reason) => setText(item.lastChild, inLocalTime(cut(reason.text, 300), model.at)));
+    (item, reason) => setText(item.lastChild, inLocalTime(cut(reason.text, 300), model.at).replace(/\(\w+ timed out after [^)]*\)/, "(timeout)")));
+  showDetails(Boolean(state.headline), reasons.filter((reason) => reason.severity !== "info").length);
   const unwell = connection === "live" && hasRemedy(model);
   setHidden(byId("verdict-link"), !unwell);
   setHidden(byId("nav-remedy"), !unwell);
@@ -44,6 +45,14 @@ export function showVerdict(model, connection, age, now, trouble) {
   if (document.title !== title) document.title = title;
 
   announce(state, connection === "live" ? model : undefined);
+}
+
+/** The sentence repeats the headline at length, so it is collapsed unless there is no headline. */
+function showDetails(hasHeadline, warnings) {
+  const summary = byId("verdict-more");
+  if (summary.hidden === hasHeadline) byId("verdict-details").open = !hasHeadline;
+  setHidden(summary, !hasHeadline);
+  setText(summary, warnings ? `Details, with ${plural(warnings, "warning")}` : "Details");
 }
 
 /** Announces only news to screen readers: a new word, a new reason, the loss of the last reserve. Not the running time. */

@@ -32,9 +32,14 @@ extension BrokerProbe {
     found.lost = response.results.count { $0.errorCode == ErrorCode.kafkaStorageError.rawValue }
     found.freeBytes = usable.map(\.usableBytes).filter { $0 >= 0 }.min()
     if sizes {
-      found.usedBytes = usable.lazy.flatMap(\.topics).flatMap(\.partitions).reduce(Int64(0)) {
-        $0.adding(clamping: max(0, $1.partitionSize))
+      var bytes: [String: Int64] = [:]
+      for topic in usable.flatMap(\.topics) {
+        bytes[topic.name] = topic.partitions.reduce(bytes[topic.name] ?? 0) {
+          $0.adding(clamping: max(0, $1.partitionSize))
+        }
       }
+      found.topicBytes = bytes
+      found.usedBytes = bytes.values.reduce(Int64(0)) { $0.adding(clamping: $1) }
     }
     return found
   }

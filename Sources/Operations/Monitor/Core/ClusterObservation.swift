@@ -71,6 +71,8 @@ public struct ClusterObservation: Sendable, Equatable {
     public var freeBytes: Int64?
     /// The total size of its logs. Nil if not requested in this round.
     public var usedBytes: Int64?
+    /// The same for each topic.
+    public var topicBytes: [String: Int64]?
   }
 
   /// The values from a broker's `/metrics` that the model needs. Counters are totals since the broker's start.

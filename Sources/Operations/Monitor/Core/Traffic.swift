@@ -1,4 +1,5 @@
 import KafkaClient
+import Primitives
 
 /// Computes rates of topics and errors from the growth between rounds. Unknown values stay unknown.
 struct Traffic: Sendable {
@@ -28,6 +29,8 @@ struct Traffic: Sendable {
   /// Topics whose events are not users' traffic.
   let unaccountedTopics: Set<String>
   private var logs: [String: [Int32: Log]] = [:]
+  /// By broker, then topic.
+  private var sizes: [Int32: (at: Int64, bytes: [String: Int64])] = [:]
   private var counters = Rates<String>()
   /// By broker, then error.
   private var errors: [Int32: (at: Int64, rates: [String: Double])] = [:]
@@ -45,6 +48,10 @@ struct Traffic: Sendable {
       }
       logs[extent.topic, default: [:]][extent.partition] = log
     }
+    for directories in observation.logDirectories {
+      if let bytes = directories.topicBytes { sizes[directories.broker] = (at, bytes) }
+    }
+    sizes = sizes.filter { at - $0.value.at <= BrokerDisk.sizesAgeMax }
     if observation.metadata != nil {
       let names = Set(topics.map(\.name))
       for name in logs.keys.sorted() where !names.contains(name) { logs[name] = nil }
@@ -76,6 +83,8 @@ struct Traffic: Sendable {
         if let log, let latest = log.rate, at - log.at <= Self.rateAge { rate = (rate ?? 0) + latest }
       }
       view.events = events
+      let bytes = sizes.values.compactMap { $0.bytes[topic.name] }
+      if !bytes.isEmpty { view.diskBytes = bytes.reduce(Int64(0)) { $0.adding(clamping: $1) } }
       view.eventsInPerSecond = rate
       return view
     }.sorted { $0.name < $1.name }

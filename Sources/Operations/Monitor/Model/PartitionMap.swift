@@ -103,6 +103,8 @@ public struct TopicView: Codable, Sendable, Equatable {
   public var underReplicated = 0
   /// The sum of (end − start) of its partitions.
   public var events: Int64?
+  /// The size of all its replicas on the disks of the brokers that respond.
+  public var diskBytes: Int64?
   /// The growth of its end offsets.
   public var eventsInPerSecond: Double?
 }
