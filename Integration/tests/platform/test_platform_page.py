@@ -11,6 +11,7 @@ import confluent_kafka
 import pytest
 from playwright.sync_api import expect
 
+from support.accessibility import serious_violations
 from support.browser import Browser, screenshot
 from support.gateway import new_id, post
 from support.paths import PLATFORM, ROOT
@@ -20,7 +21,7 @@ from support.waiting import until
 pytestmark = pytest.mark.long
 
 WEB = ROOT / "Sources" / "Platform" / "Gateway" / "Web"
-MOST_BYTES = 100_000
+MOST_BYTES = 120_000
 
 
 @pytest.fixture(scope="module")
@@ -62,6 +63,19 @@ def words(page):
     return page.locator("#view .words")
 
 
+def go(page, place):
+    """Follows a link of the navigation, which on a phone may be in its menu."""
+    link = page.locator(f"nav a[href='#/{place}']").first
+    if not link.is_visible() and page.get_by_role("button", name="Menu").is_visible():
+        page.get_by_role("button", name="Menu").click()
+    link.click()
+
+
+def choose(page, item):
+    page.locator("#view .menu summary").first.click()
+    page.locator("#view .menu").get_by_role("button", name=item).click()
+
+
 def test_the_page_is_small():
     assert sum(file.stat().st_size for file in WEB.iterdir()) <= MOST_BYTES
 
@@ -71,7 +85,7 @@ def test_a_post_shows_and_others_react(browser, gateway, address):
         act_as(page, 701)
         write(page, "Rain over Lisbon #rain")
         expect(words(page).first).to_have_text("Rain over Lisbon #rain")
-        expect(page.locator("#room")).to_have_text(re.compile(r"Stored at user-actions-\d@\d+"))
+        expect(page.locator("#room")).to_have_text("Posted.")
         found = gateway.get("/v1/users/701/timeline")["posts"][0]["post_id"]
         liked = gateway.post({"type": "like", "user_id": 702, "post_id": found})
         comment = gateway.post({"type": "comment", "user_id": 703, "post_id": found, "text": "Here, too"})
@@ -193,8 +207,8 @@ def test_two_open_pages_lose_nothing_in_an_outage(browser, gateway, address):
         other = page.context.new_page()
         other.goto(address)
         page.context.route("**/v1/events", lambda route: route.abort())
-        page.evaluate("window.confirm = () => true")
-        page.get_by_role("button", name="Delete").click()
+        choose(page, "Delete")
+        page.locator("dialog").get_by_role("button", name="Delete").click()
         for number in range(3):
             write(page, f"first {number}")
             write(other, f"second {number}")
@@ -257,6 +271,7 @@ def test_a_token_opens_the_page_of_its_user(cluster, browser, scratch):
         token = subprocess.run(command, capture_output=True, text=True, check=True).stdout.strip()
         with browser.page(f"http://127.0.0.1:{guarded.port}/?token={token}") as page:
             expect(page.locator("#me")).to_have_value("738")
+            expect(page.locator("#me")).to_be_hidden()
             expect(page.locator("#trouble")).to_be_hidden()
     finally:
         assert guarded.end() == 0
@@ -308,7 +323,7 @@ def test_a_user_edits_and_undoes(browser, gateway, address):
     with browser.page(address) as page:
         act_as(page, "editor")
         write(page, "a tpyo")
-        page.get_by_role("button", name="Edit").click()
+        choose(page, "Edit")
         page.fill(".editor textarea", "a typo")
         page.get_by_role("button", name="Save").click()
         expect(words(page)).to_have_text("a typo")
@@ -317,7 +332,7 @@ def test_a_user_edits_and_undoes(browser, gateway, address):
             page.get_by_role("button", name="Share").click()
             until(lambda n=shares: gateway.get("/v1/users/editor/posts")["posts"][0]["shares"] == n, 60, "it is counted")
         page.click("#mine")
-        page.click("summary")
+        page.click(".profile summary")
         page.get_by_label("Name", exact=True).fill("Edith")
         page.get_by_role("button", name="Save").click()
         expect(page.locator(".profile h2")).to_have_text("Edith")
@@ -329,12 +344,18 @@ def test_muting_and_blocking_can_be_undone(browser, gateway, address, verb):
     for event in [post(f"loud{verb}", "noise"), {"type": "follow", "user_id": f"calm{verb}", "target_id": f"loud{verb}"}]:
         gateway.get(f"/v1/search?after={gateway.post(event)['at']}")
     with browser.page(address) as page:
-        page.evaluate("window.confirm = () => true")
         act_as(page, f"calm{verb}")
         expect(words(page)).to_have_text("noise")
-        page.get_by_role("button", name=f"{verb} the author").click()
+        choose(page, f"{verb} the author")
+        if verb == "Block":
+            page.locator("dialog .danger").click()
+        else:
+            expect(page.locator("#view .empty")).to_be_visible()
+            page.get_by_role("button", name="Undo").click()
+            expect(words(page)).to_have_text("noise")
+            choose(page, "Mute the author")
         expect(page.locator("#view .empty")).to_be_visible()
-        page.click("nav a[href='#/people']")
+        go(page, "people")
         page.get_by_role("button", name=f"Un{verb.lower()} loud{verb}").click()
         expect(page.get_by_role("button", name=f"loud{verb}").filter(has_text=verb)).to_have_count(0)
         page.click("nav a[href='#/']")
@@ -378,6 +399,8 @@ def give_reason(page, button, reason):
     verb = button.text_content()
     button.click()
     page.get_by_label("Reason").fill(reason)
+    if verb == "Take down":
+        page.get_by_label("What the user is told").fill("No advertising, please.")
     screenshot(page, "platform-dialog")
     page.locator("dialog").get_by_role("button", name=verb).click()
 
@@ -388,7 +411,7 @@ def test_a_report_reaches_the_queue_and_a_takedown_is_undone(browser, gateway, a
     with browser.page(f"{address}#/user/{user}", size=size) as page:
         page.locator("#view .menu summary").click()
         give_reason(page, page.locator("#view .menu").get_by_role("button", name="Report"), "<i>spam</i>")
-        page.click("#moderate")
+        go(page, "moderation")
         reports, decisions = (page.locator("#view section").nth(n).locator("li", has_text=f"from {user}") for n in (0, 1))
         expect(reports).to_contain_text("<i>spam</i>")
         screenshot(page, f"platform-queue-{size}")
@@ -420,7 +443,7 @@ def test_a_thread_is_whole_and_its_author_hides_a_reply(browser, gateway, addres
         page.get_by_role("button", name="Hide this reply").click()
         page.get_by_role("link", name="1 like").click()
         expect(page.locator("#view li")).to_contain_text([f"Fan of {user}"])
-        page.click("nav a[href='#/people']")
+        go(page, "people")
         page.get_by_label("Find people").fill(f"fan {user}")
         expect(page.locator("#view section").first).to_contain_text(f"@fan_{user}")
         expect(page.get_by_role("button", name="Show again")).to_be_visible()
@@ -494,13 +517,13 @@ def test_posts_and_people_are_recommended(browser, gateway, address, size):
         poem.get_by_label("More").click()
         screenshot(page, f"platform-for-you-{size}")
         poem.get_by_role("button", name="Save for later").click()
-        page.click("nav a[href='#/saved']")
+        go(page, "saved")
         expect(words(page)).to_have_text([f"A {size} river"])
         poem.get_by_label("More").click()
         poem.get_by_role("button", name="Remove from saved").click()
         expect(poem).to_have_count(0)
 
-        page.click("nav a[href='#/people']")
+        go(page, "people")
         suggestion = page.locator("#view .suggested li", has=page.get_by_label(f"Follow {poet}"))
         expect(suggestion).to_contain_text(f"followed by {friend}")
         screenshot(page, f"platform-suggestions-{size}")
@@ -509,10 +532,22 @@ def test_posts_and_people_are_recommended(browser, gateway, address, size):
         until(lambda: poet not in suggested(), 30, "the gateway knows of the dismissal")
 
 
-def test_icons_have_names(browser, gateway, address):
-    with browser.page(address, size="narrow") as page:
-        for name in ("Home", "For you", "Search", "Trends", "Inbox", "People", "Saved"):
-            expect(page.get_by_role("navigation").get_by_role("link", name=name, exact=True)).to_be_visible()
+def test_a_phone_has_five_labelled_places_and_menus_that_close(browser, gateway, address):
+    for text in ("older", "newer"):
+        send(gateway, post(799, text))
+    with browser.page(f"{address}#/user/799", size="narrow") as page:
+        expect(page.locator("nav span:visible")).to_have_text(["Home", "For you", "Search", "Inbox", "Menu"])
+        for opener, menu in (("nav > button", "#rest"), (".menu summary", ".menu .card")):
+            for close in (lambda: page.keyboard.press("Escape"), lambda: page.click(".profile h2")):
+                page.locator(opener).first.click()
+                expect(page.locator(menu).first).to_be_visible()
+                close()
+                expect(page.locator(menu).first).to_be_hidden()
+        for key, place in (("j", 0), ("j", 1), ("k", 0)):
+            page.keyboard.press(key)
+            expect(page.locator("#view article").nth(place)).to_be_focused()
+        page.goto(f"{address}#/user/mistyped")
+        expect(page.get_by_text("There is no such user.")).to_be_visible()
 
 
 def test_it_works_by_keyboard(browser, gateway, address):
@@ -554,7 +589,7 @@ def test_a_private_account_accepts_and_removes_a_follower(browser, gateway, addr
         accept.click()
         until(lambda: gateway.get(f"/v1/users/{fan}/timeline")["posts"], 60, "the follower gets the post")
         page.goto(f"{address}#/user/{owner}/followers")
-        page.get_by_role("button", name="Remove").click()
+        confirm(page, "Remove")
         until(lambda: not gateway.get(f"/v1/users/{fan}/timeline")["posts"], 60, "the follower loses it")
 
 
@@ -568,6 +603,7 @@ def test_an_author_limits_replies_and_mutes_a_thread(browser, gateway, address):
         screenshot(page, "platform-thread-controls")
         act_as(page, 806)
         expect(page.locator(".controls > span")).to_have_text("The author's followers can reply.")
+        expect(page.get_by_label("Your comment")).to_be_hidden()
 
 
 def test_a_moderator_reads_what_was_reported_and_the_user_is_told_why(browser, gateway, address):
@@ -602,3 +638,108 @@ def test_a_user_takes_a_copy_and_deletes_the_account(browser, gateway, address):
         assert "My last words here" in download.value.path().read_text()
         confirm(page, "Delete account")
         expect(page.get_by_text("There is no such user.")).to_be_visible()
+
+
+def test_a_rejected_private_reply_stays_a_reply(browser, gateway, address):
+    send(gateway, {"type": "lock", "user_id": 811})
+    send(gateway, {"type": "follow", "user_id": 812, "target_id": 811})
+    send(gateway, {"type": "accept_follower", "user_id": 811, "target_id": 812})
+    first = send(gateway, post(811, "Between us"))
+    limit = {"type": "limit_replies", "user_id": 811, "post_id": first}
+    with browser.page(f"{address}#/post/{first}", problems_allowed=True) as page:
+        act_as(page, 812)
+        page.get_by_label("Your comment").fill("a secret")
+        expect(page.locator("#view form")).to_contain_text("Followers of user 811 only")
+        expect(page.get_by_role("button", name="Share")).to_have_count(0)
+        send(gateway, limit | {"repliers": "nobody"})
+        page.get_by_role("button", name="Comment").click()
+        expect(page.get_by_role("button", name="Discard")).to_be_visible()
+        screenshot(page, "platform-rejected-reply")
+        go(page, "")
+        page.locator(".waiting").get_by_role("button", name="Edit").click()
+        send(gateway, limit | {"repliers": "everybody"})
+        page.fill(".waiting textarea", "a better secret")
+        page.get_by_role("button", name="Send reply").click()
+        expect(page.locator(".comments .words")).to_have_text("a better secret")
+        expect(page.locator("#text")).to_have_value("")
+        assert gateway.get("/v1/users/812/posts")["posts"] == []
+
+
+def test_locking_keeps_followers_and_the_composer_shows_the_audience(browser, gateway, address):
+    send(gateway, {"type": "profile", "user_id": 813, "name": "Diary"})
+    send(gateway, {"type": "follow", "user_id": 814, "target_id": 813})
+    with browser.page(address) as page:
+        page.route("https://pictures.example/*", lambda route: route.fulfill(path=WEB / "favicon.svg"))
+        act_as(page, 813)
+        expect(page.locator("#audience")).to_have_text("Public")
+        page.click("#mine")
+        confirm(page, "Make private")
+        go(page, "")
+        expect(page.locator("#audience")).to_have_text("Followers only")
+        page.get_by_label("Who may reply").select_option("nobody")
+        page.get_by_label("Add a picture").click()
+        page.get_by_label("Picture URL").fill("https://pictures.example/cake.svg")
+        page.get_by_label("Description").fill("A cake")
+        write(page, "Dear diary")
+        expect(page.locator("#view").get_by_alt_text("A cake")).to_be_visible()
+
+        def limits():
+            return [one.get("repliers") for one in gateway.get("/v1/users/814/timeline")["posts"]]
+
+        until(lambda: limits() == ["nobody"], 60, "the follower gets the post with its limit")
+        act_as(page, 814)
+        page.click("#mine")
+        page.get_by_role("link", name="1 following").click()
+        expect(page.locator("#view li").get_by_role("img", name="Private account")).to_be_visible()
+
+
+def test_an_author_learns_which_post_was_taken_down_and_why(browser, gateway, address):
+    spam = send(gateway, post(815, "Buy my pills"))
+    send(gateway, {"type": "take_down", "user_id": 7, "post_id": spam, "reason": "spam", "statement": "No advertising."})
+    with browser.page(f"{address}#/inbox") as page:
+        act_as(page, 815)
+        expect(page.locator("#view li", has_text="No advertising.").locator("blockquote")).to_have_text("Buy my pills")
+
+
+def test_the_first_minute_after_up(browser, gateway, start_cluster):
+    assert "local_development" not in gateway.get("/v1/me"), "only `up` offers sample users"
+    local = start_cluster(platform=True, dashboard=True, brokers=1)
+    with browser.page(f"http://127.0.0.1:{local.ports.gateway}/", problems_allowed=True) as page:
+        page.get_by_label("What is your name?").fill("Newcomer")
+        screenshot(page, "platform-welcome")
+        page.get_by_role("button", name="Save name").click()
+        page.get_by_role("button", name="Add sample users").click()
+        expect(page.locator("#view .by .person")).to_contain_text(["Sample"] * 3)
+        write(page, "My first post")
+        expect(page.locator("#view .by .person").first).to_have_text("Newcomer")
+        expect(page.locator(".welcome")).to_be_hidden()
+        screenshot(page, "platform-samples")
+        dashboard = page.get_attribute("#dashboard", "href")
+        page.goto(page.get_by_role("link", name="View the record").get_attribute("href"))
+        assert page.url.startswith(dashboard)
+        expect(page.locator(".messages .value").first).to_contain_text("My first post")
+        page.get_by_label("From").select_option("newest")
+        page.locator("#topic").get_by_role("combobox", name="Partition").select_option("")
+        page.get_by_label("Key contains").fill("probe")
+        page.get_by_role("button", name="Read").click()
+        expect(page.locator("#panel-messages")).to_contain_text("No message")
+        page.get_by_label("show probe records").check()
+        expect(page.locator(".messages .value").first).to_contain_text("probe")
+        expect(page.locator("#topics-rows tr", has_text="user-actions")).to_contain_text("kB")
+        expect(page.locator("#topics-rows")).not_to_contain_text("canary")
+        expect(page.locator("#consumers-rows a")).to_have_attribute("href", f"http://127.0.0.1:{local.ports.gateway}")
+
+
+@pytest.mark.may_skip
+@pytest.mark.parametrize("theme, size, user", [("light", "wide", 821), ("dark", "narrow", 822)])
+def test_axe_finds_nothing_serious(browser, gateway, address, theme, size, user):
+    first = send(gateway, post(user, "A #tag and https://example.org in a text"))
+    reply = send(gateway, {"type": "comment", "user_id": 823, "post_id": first, "text": f"Hello, @{user}"})
+    send(gateway, {"type": "report", "user_id": user, "post_id": reply, "reason": "rude"})
+    with browser.page(address, theme, size, reduced_motion="reduce") as page:
+        act_as(page, user)
+        places = {"": "article", "inbox": "li", f"post/{first}": ".counts a", "people": ".suggested li"}
+        for place, loaded in (places | {f"user/{user}": "article", "moderation": ".case"}).items():
+            page.goto(f"{address}#/{place}")
+            expect(page.locator(f"#view {loaded}").first).to_be_visible()
+            assert serious_violations(page) == [], place

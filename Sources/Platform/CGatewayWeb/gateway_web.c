@@ -16,6 +16,9 @@ static const struct gateway_web_file files[] = {
     {"/api.js", "text/javascript; charset=utf-8", (text){
 #embed "../Gateway/Web/api.js" suffix(, 0)
     }},
+    {"/composer.js", "text/javascript; charset=utf-8", (text){
+#embed "../Gateway/Web/composer.js" suffix(, 0)
+    }},
     {"/dom.js", "text/javascript; charset=utf-8", (text){
 #embed "../Gateway/Web/dom.js" suffix(, 0)
     }},
@@ -63,6 +66,12 @@ static const struct gateway_web_file files[] = {
     }},
     {"/threads.js", "text/javascript; charset=utf-8", (text){
 #embed "../Gateway/Web/threads.js" suffix(, 0)
+    }},
+    {"/welcome.js", "text/javascript; charset=utf-8", (text){
+#embed "../Gateway/Web/welcome.js" suffix(, 0)
+    }},
+    {"/widgets.js", "text/javascript; charset=utf-8", (text){
+#embed "../Gateway/Web/widgets.js" suffix(, 0)
     }},
 };
 

@@ -35,9 +35,16 @@ public struct GatewayOptions: Sendable {
   public var results: ResultPlace
   /// Tells this gateway from the others that use the database.
   public var name = ""
+  /// Set by `streamsocial up`: the URL of its dashboard, or empty if it has none.
+  public var localDashboard: String?
 
   /// The rule that applies.
   public var effectiveTokenRule: TokenRule { tokenRule ?? .usual(on: address) }
+
+  /// Whether `streamsocial up` has started it for this machine alone, without authentication.
+  var isLocalDevelopment: Bool {
+    localDashboard != nil && tokenRule == nil && effectiveTokenRule != .always && hosts.isEmpty
+  }
 
   public init(bootstrapServers: String, results: ResultPlace) {
     self.bootstrapServers = bootstrapServers

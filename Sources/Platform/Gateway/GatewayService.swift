@@ -22,6 +22,8 @@ final class GatewayService: @unchecked Sendable {
   private let usedIDs: UsedIDs
   private let bootstrapServers: String
   private let servesStreams: Bool
+  /// Nil outside of local development.
+  private let localDashboard: String?
   private let textLimits: TextLimits
   private let textCheck: TextCheck?
   let notifier: Notifier?
@@ -55,6 +57,7 @@ final class GatewayService: @unchecked Sendable {
     self.say = say
     self.failed = failed
     bootstrapServers = options.bootstrapServers
+    localDashboard = options.isLocalDevelopment ? options.localDashboard : nil
     textLimits = options.textLimits
     textCheck = options.webhook.map { TextCheck(loop, $0, say: say) }
     notifier = Notifier(options, url: server.url, say: say)
@@ -208,10 +211,14 @@ final class GatewayService: @unchecked Sendable {
         guard let copies = service.copies else { return responder.respond(Refusal.notReady(service.trouble).response) }
         copies.answer(request, responder)
       },
-      Route(method: .get, path: "/v1/me") { _, request, responder in
+      Route(method: .get, path: "/v1/me") { service, request, responder in
         let caller = Caller(request.user)
-        let answer = JSON.object([("user_id", caller.user.json), ("moderator", caller.mayModerate.json)])
-        responder.respond(.json(Array(answer.text().utf8)))
+        var members: [(String, JSON)] = [("user_id", caller.user.json), ("moderator", caller.mayModerate.json)]
+        if caller == .anyone, let dashboard = service.localDashboard {
+          members.append(("local_development", true.json))
+          if !dashboard.isEmpty { members.append(("dashboard_url", dashboard.json)) }
+        }
+        responder.respond(.json(Array(JSON.object(members).text().utf8)))
       },
       Route(method: .get, path: "/health/live") { _, _, responder in
         responder.respond(.json(Array(#"{"live":true}"#.utf8)))

@@ -46,6 +46,7 @@ enum GatewayCommand {
     // A long query, or one that waits for the database, must not hold up those of other sinks.
     setenv("UV_THREADPOOL_SIZE", "8", 0)
     try applyAccess(arguments, to: &options)
+    options.localDashboard = getenv(PlatformOptions.dashboardVariable).map { String(cString: $0) }
     try applyTextOptions(arguments, to: &options)
     options.notificationWebhook = try notificationWebhook(arguments, directory: directory)
     ProcessLimits.raiseOpenFiles()

@@ -19,6 +19,9 @@ public struct PlatformOptions: Sendable, Equatable {
   public var eraserWords: [String]?
   /// The consumer groups.
   public var groups: [String]
+  /// Set by `up`: the URL of its dashboard, or empty if it has none. The gateway gets it in `dashboardVariable`.
+  public var localDashboard: String?
+  public static let dashboardVariable = "STREAMSOCIAL_LOCAL_DASHBOARD"
 
   public init(bootstrapServers: String, dataDirectory: String, gatewayPort: Int?, groups: [String]) {
     self.bootstrapServers = bootstrapServers

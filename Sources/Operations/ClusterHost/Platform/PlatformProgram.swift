@@ -18,11 +18,12 @@ struct PlatformProgram: ManagedProgram {
   func prepare() async throws(ClusterError) {}
 
   func command() throws(ClusterError) -> ChildProcess.Command {
-    ChildProcess.Command(
+    let dashboard = options.localDashboard.map { [(PlatformOptions.dashboardVariable, $0)] } ?? []
+    return ChildProcess.Command(
       try Executables.path(Self.executable),
       arguments + ["-b", servers(), "--data-dir", options.dataDirectory, "--create-topics"],
       // It starts a new file when this one is full.
-      environment: [("STREAMSOCIAL_LOG_FILE", logFile)], outputFile: logFile, hasInputPipe: true)
+      environment: [("STREAMSOCIAL_LOG_FILE", logFile)] + dashboard, outputFile: logFile, hasInputPipe: true)
   }
 
   func isUp() async -> Bool { await isReady?() ?? true }

@@ -2,19 +2,24 @@
 
 import { make } from "./dom.js";
 import { act, me } from "./me.js";
-import { face, handle, pathOf, person } from "./names.js";
+import { face, handle, nameOf, pathOf, person } from "./names.js";
 import { send } from "./outbox.js";
 import { card, lines } from "./pages.js";
-import { withDialog } from "./reasons.js";
+import { button, withDialog } from "./widgets.js";
 
 /** @typedef {import("./names.js").User} User */
 
 /**
- * A button that accepts, declines or removes a follower.
+ * A button that accepts or declines a request.
  * @param {"accept_follower" | "remove_follower"} type @param {string} verb @param {User} user
  */
-export const followerButton = (type, verb, user) =>
-  make("button", { type: "button", onclick: () => act(type, { target_id: String(user) }) }, verb);
+const followerButton = (type, verb, user) => button(verb, () => act(type, { target_id: String(user) }));
+
+/** @param {User} user */
+export function removeFollowerButton(user) {
+  const effect = `${nameOf(user)} will no longer follow you, and is not notified.`;
+  return withDialog("Remove", effect, [], () => act("remove_follower", { target_id: String(user) }), "danger");
+}
 
 /** Those who have asked to follow the user. The card is hidden while there is nobody. */
 export function requests() {
@@ -42,13 +47,17 @@ export function requests() {
 
 /** The buttons on the user's own profile. `update` takes whether the account is private. */
 export function accountButtons() {
-  /** @param {string} type @param {string} verb @param {string} effect */
-  const button = (type, verb, effect) => withDialog(verb, effect, [], () => send({ type, user_id: me() }));
-  const lock = button("lock", "Make private", "Only followers whom you accept will see your posts. Your present followers wait for that, too, under People. Your replies to public posts stay public.");
-  const unlock = button("unlock", "Make public", "Everybody will see all your posts, also the earlier ones.");
+  /** @param {string} type @param {object} [fields] */
+  const change = (type, fields) => send({ type, user_id: me(), ...fields });
+  const keep = make("input", { type: "checkbox", checked: true });
+  const choice = [make("label", {}, keep, " Keep my current followers"), make("p", { class: "hint" }, "Otherwise they become requests, which you answer under People.")];
+  const lockEffect = "Only your followers will see your posts, and new ones need your approval. Your replies to public posts stay public.";
+  const lock = withDialog("Make private", lockEffect, choice, () => change("lock", { keep_followers: keep.checked || undefined }));
+  const unlock = withDialog("Make public", "Everybody will see all your posts and their replies, also the earlier ones.", [], () => change("unlock"));
   const copy = make("a", { href: `v1/users/${pathOf(me())}/export`, download: "account.jsonl" }, "Download your data");
-  const end = button("account_deleted", "Delete account", "Your profile and all your posts will disappear. This cannot be undone.");
-  const element = make("div", { class: "buttons account" }, lock, unlock, end, copy);
+  const endEffect = "Your profile and all your posts will disappear. This cannot be undone.";
+  const end = withDialog("Delete account", endEffect, [], () => change("account_deleted"), "danger");
+  const element = make("div", { class: "account" }, lock, unlock, make("div", { class: "step" }, copy, end));
   element.update = (/** @type {boolean} */ isLocked) => {
     lock.hidden = isLocked;
     unlock.hidden = !isLocked;

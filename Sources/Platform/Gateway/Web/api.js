@@ -29,6 +29,13 @@ export async function ask(path, body) {
   return answer;
 }
 
+/** Like `ask`, but undefined for a user or a post that does not exist. */
+export function askIfExists(path) {
+  return ask(path).catch((problem) => {
+    if (problem.status !== 404 && problem.status !== 400) throw problem;
+  });
+}
+
 /** Adds the parameters that have a value to `path`. */
 export function query(path, parameters) {
   const given = Object.entries(parameters).filter(([, value]) => value);

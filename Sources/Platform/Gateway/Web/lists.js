@@ -36,6 +36,7 @@ function old() {
  */
 export function paged({ path, parameters = {}, items, key, list, draw, empty, older = "Show more", waits, isRanked }) {
   const nothing = make("p", { class: "empty", hidden: true }, empty);
+  const loading = make("p", { class: "loading" }, "Loading…");
   const behind = old();
   const more = make("button", { type: "button", class: "wide", hidden: true, onclick: loadOlder }, older);
   const news = make("button", { type: "button", class: "wide primary", hidden: true, onclick: () => load(undefined, true) });
@@ -43,9 +44,13 @@ export function paged({ path, parameters = {}, items, key, list, draw, empty, ol
   let shown = [];
   /** @type {string | null | undefined} */
   let next;
+  /** The keys of all items that were ever shown, in that order. One that returns, as after an unmute, is not new. */
+  const seen = new Set();
 
   function redraw() {
     draw(list, shown);
+    for (const item of shown) seen.add(key(item));
+    loading.hidden = true;
     nothing.hidden = shown.length > 0 || Boolean(next);
     more.hidden = !next;
   }
@@ -87,7 +92,7 @@ export function paged({ path, parameters = {}, items, key, list, draw, empty, ol
       for (const item of await items(page)) fresh.set(key(item), item);
       before = page.next;
     } while (before && !shown.every((item) => fresh.has(key(item))));
-    shown = shown.flatMap((item) => fresh.get(key(item)) ?? []);
+    shown = [...seen].flatMap((name) => fresh.get(name) ?? []);
     redraw();
   }
 
@@ -96,7 +101,7 @@ export function paged({ path, parameters = {}, items, key, list, draw, empty, ol
     const places = new Map(shown.map((item, place) => [key(item), place]));
     const known = fresh.flatMap((item, place) => (places.has(key(item)) ? [place] : []));
     const added = fresh.slice(0, known[0]);
-    const isHeld = !showsAll && waits !== undefined && added.length > 0 && added.every(waits) && (known.length > 0 || Boolean(before && shown.length));
+    const isHeld = !showsAll && waits !== undefined && added.length > 0 && added.every((item) => waits(item) && !seen.has(key(item))) && (known.length > 0 || Boolean(before && shown.length));
     news.hidden = !isHeld;
     news.textContent = known.length ? `Show ${count(added.length, "new post")}` : "Show new posts";
     if (known.length && next) {
@@ -114,5 +119,5 @@ export function paged({ path, parameters = {}, items, key, list, draw, empty, ol
     redraw();
   }
 
-  return { elements: [behind, news, list, nothing, more], refresh: (/** @type {string} */ after) => (isRanked && shown.length ? renew(after) : load(after)), count: () => shown.length };
+  return { elements: [behind, news, list, loading, nothing, more], refresh: (/** @type {string} */ after) => (isRanked && shown.length ? renew(after) : load(after)), count: () => shown.length };
 }

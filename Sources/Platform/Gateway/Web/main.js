@@ -1,15 +1,17 @@
-import { Problem } from "./api.js";
+import { askIfExists, Problem, query } from "./api.js";
+import { confirmPost, showAudience, showUnsent } from "./composer.js";
 import { make, say, tellTimes } from "./dom.js";
 import { become, me } from "./me.js";
 import { moderation } from "./moderation.js";
-import { pathOf } from "./names.js";
-import { drain, forget, outbox, send, waiting } from "./outbox.js";
+import { pathOf, remember } from "./names.js";
+import { drain, outbox } from "./outbox.js";
 import * as pages from "./pages.js";
 import { likes, people, suggested, user } from "./people.js";
 import { learnRole, role } from "./reasons.js";
+import { welcome } from "./welcome.js";
 
 const element = (id) => document.getElementById(id);
-const [view, beside, composer, text, trouble, room] = ["view", "beside", "composer", "text", "trouble", "room"].map(element);
+const [view, beside, composer, trouble] = ["view", "beside", "composer", "trouble"].map(element);
 
 // MARK: the page
 
@@ -17,6 +19,7 @@ let page;
 let others = [];
 /** What an empty home page shows instead. */
 let discovery;
+let greeting;
 let isRoleKnown = false;
 
 function open() {
@@ -27,6 +30,10 @@ function open() {
   page.failed = complain;
   document.title = `${page.title} · StreamSocial`;
   composer.hidden = !page.composer;
+  greeting = page.composer && welcome(open);
+  element("welcome").replaceChildren(greeting?.element ?? "");
+  showAudience(undefined);
+  showUnsent();
   view.replaceChildren(...page.elements);
   discovery = null;
   element("discover").replaceChildren();
@@ -89,7 +96,10 @@ async function refresh(after = "") {
         listen();
       }
       element("moderate").hidden = !role.isModerator;
-      await mine.refresh(place);
+      element("who").hidden = Boolean(role.user);
+      element("dashboard").hidden = !role.dashboard;
+      element("dashboard").href = role.dashboard;
+      await Promise.all([mine.refresh(place), mine.composer && showAuthor(mine, place)]);
       if (reading === mine) await discover(mine.composer && mine.count() === 0);
       showUnread(await pages.unread(place));
       for (const other of beyond) if (reading === mine && beside.offsetParent) await other.refresh();
@@ -108,6 +118,21 @@ async function refresh(after = "") {
     duration = performance.now() - begun;
   }
   if (reading === mine) reading = null;
+}
+
+/** Adapts the top of the home page to the user's own profile. */
+async function showAuthor(home, after) {
+  const profile = (await askIfExists(query(`users/${pathOf(me())}`, { as: me(), after })))?.user;
+  if (page !== home) return;
+  if (profile) remember([profile]);
+  composer.hidden = !profile || Boolean(profile.suspended);
+  if (composer.hidden) {
+    const words = profile ? "Your account is suspended, so you cannot post. Your inbox has the details." : "This account does not exist.";
+    return element("welcome").replaceChildren(make("p", { class: "waiting" }, words));
+  }
+  if (!greeting.element.isConnected) element("welcome").replaceChildren(greeting.element);
+  showAudience(profile);
+  await greeting.refresh(profile);
 }
 
 /** On a narrow screen, it also has the trends and people from the side. */
@@ -156,63 +181,15 @@ addEventListener("unhandledrejection", ({ reason }) => explain(reason));
 
 // MARK: writing
 
-composer.addEventListener("submit", (event) => {
-  event.preventDefault();
-  const words = text.value.trim();
-  if (!words) return;
-  send({ type: "post", user_id: me(), text: words });
-  text.value = "";
-  localStorage.removeItem("draft");
-  room.textContent = "";
-});
-
-text.value = localStorage.getItem("draft") ?? "";
-text.addEventListener("input", () => {
-  localStorage.setItem("draft", text.value);
-  const left = text.maxLength - text.value.length;
-  room.textContent = left < 200 ? `${left} left` : "";
-});
-text.addEventListener("keydown", (event) => {
-  if (event.key === "Enter" && (event.ctrlKey || event.metaKey)) composer.requestSubmit();
-});
-
-function showWaiting() {
-  const words = waiting().filter((event) => event.text);
-  element("waiting").hidden = words.length === 0;
-  element("waiting").replaceChildren(
-    ...words.map((event) =>
-      make(
-        "div",
-        { class: "waiting" },
-        make("p", { dir: "auto" }, event.text),
-        make(
-          "small",
-          {},
-          event.refused ? `Rejected: ${event.refused}` : "Waiting to be sent",
-          event.refused && make("button", { type: "button", onclick: () => edit(event) }, "Edit")
-        )
-      )
-    )
-  );
-}
-
-function edit(event) {
-  // A draft stays, and the text is stored before the outbox forgets it.
-  text.value = [event.text, text.value].filter(Boolean).join("\n");
-  localStorage.setItem("draft", text.value);
-  forget(event.id);
-  location.hash = "#/";
-  text.focus();
-}
-
-outbox.addEventListener("change", showWaiting);
 outbox.addEventListener("sending", ({ detail }) => complain(detail, "sending"));
-outbox.addEventListener("refused", ({ detail: { event, problem } }) => event.text || explain(problem));
+outbox.addEventListener("refused", ({ detail: { event, problem } }) => {
+  if (event.text) element("waiting").scrollIntoView({ block: "nearest" });
+  else explain(problem);
+  // The page has offered something that is no longer possible. A view or a read mark comes from a load itself.
+  if (event.type !== "view" && event.type !== "mark_read") refresh();
+});
 outbox.addEventListener("kept", ({ detail: { event, kept } }) => {
-  if (event.type === "post") {
-    room.textContent = kept.at ? `Stored at ${kept.at}` : "Stored";
-    say("Posted");
-  }
+  if (event.type === "post") confirmPost(kept.at);
   refresh(kept.at);
 });
 
@@ -257,6 +234,7 @@ document.querySelector(".skip").addEventListener("click", (event) => {
   event.preventDefault();
   element("main").focus();
 });
+element("rest").addEventListener("click", ({ currentTarget }) => currentTarget.togglePopover(false));
 addEventListener("hashchange", () => {
   open();
   say(page.title);
@@ -272,6 +250,5 @@ setInterval(() => {
   tellTimes();
   refresh();
 }, 15_000);
-showWaiting();
 open();
 drain();

@@ -1,6 +1,7 @@
 // The moderators' page: the queue of reports, and the decisions so far.
 
 import { count, make, when } from "./dom.js";
+import { me } from "./me.js";
 import { bioOf, face, handle, pathOf, person } from "./names.js";
 import { card, lines } from "./pages.js";
 import { fold, pictures } from "./posts.js";
@@ -19,6 +20,7 @@ import { duration, withReason } from "./reasons.js";
  * @property {unknown} [attachments]
  * @property {number} [edited]
  * @property {boolean} [deleted]
+ * @property {boolean} [private]
  * @property {Evidence[]} [evidence]
  */
 
@@ -48,12 +50,16 @@ function asReported({ time, content }, subject) {
 function item(subject, notes, buttons) {
   const { target_id: user, post_id: post, text, edited, attachments } = subject;
   const href = `#/${post ? "post" : "user"}/${pathOf(post ?? user)}?moderate`;
-  const kind = make("a", { class: "time", href: subject.deleted ? null : href }, post ? "post" : "account");
+  const isClosed = subject.private && text === null;
+  const kind = make("a", { class: "time", href: subject.deleted || isClosed ? null : href }, post ? "post" : "account");
   const evidence = (subject.evidence ?? []).map((one) => asReported(one, subject));
   const by = make("p", { class: "by" }, person(user), handle(user), make("span", {}, kind, edited ? ", edited " : "", edited ? when(edited) : ""));
-  const content = (post ? (text ?? "This post was deleted.") : bioOf(user)) ?? "";
+  const absence = isClosed ? "This post is private. Moderators can read it only while its case is open." : "This post was deleted.";
+  const content = (post ? (text ?? absence) : bioOf(user)) ?? "";
   const words = make("p", { class: "words", dir: "auto" }, content);
-  const body = make("div", {}, by, words, fold(words, content), make("div", { class: "images" }, pictures({ attachments })), evidence, notes, make("div", { class: "buttons" }, buttons));
+  const isOwnCase = String(user) === me() && buttons.some(Boolean);
+  const choices = isOwnCase ? make("small", {}, "Another moderator must decide your own case.") : buttons;
+  const body = make("div", {}, by, words, fold(words, content), make("div", { class: "images" }, pictures({ attachments })), evidence, notes, make("div", { class: "buttons" }, choices));
   return make("li", { class: "case" }, face(user), body);
 }
 

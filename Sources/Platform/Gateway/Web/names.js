@@ -1,9 +1,9 @@
 // How users are shown. Every answer brings the profiles of the users whom it names.
 
-import { make } from "./dom.js";
+import { icon, make } from "./dom.js";
 
 /** @typedef {string | number} User */
-/** @typedef {{ user_id: User, name?: string | null, handle?: string | null, picture?: string | null, bio?: string | null }} Profile */
+/** @typedef {{ user_id: User, name?: string | null, handle?: string | null, picture?: string | null, bio?: string | null, locked?: boolean }} Profile */
 
 /** @type {Map<string, Profile>} */
 const profiles = new Map();
@@ -32,13 +32,22 @@ export const bioOf = (id) => profiles.get(String(id))?.bio;
  * Changes whenever the user must be drawn again.
  * @param {User} id
  */
-export const lookOf = (id) => JSON.stringify(profiles.get(String(id)) ?? null);
+export const lookOf = (id) => JSON.stringify(profiles.get(String(id)) ?? null, ["name", "handle", "picture", "locked"]);
+
+/**
+ * A lock for a private account, and nothing for others.
+ * @param {User} id
+ */
+export function lockOf(id) {
+  const label = "Private account";
+  return profiles.get(String(id))?.locked && make("span", { class: "lock", role: "img", "aria-label": label, title: label }, icon("lock"));
+}
 
 /**
  * A user's name as a link. It cannot change the direction of the text around it.
  * @param {User} id
  */
-export const person = (id) => make("a", { href: `#/user/${pathOf(id)}` }, make("bdi", {}, nameOf(id)));
+export const person = (id) => make("a", { class: "person", href: `#/user/${pathOf(id)}` }, make("bdi", {}, nameOf(id)), lockOf(id));
 
 /** @param {User} id */
 export function handle(id) {

@@ -53,6 +53,8 @@ export function forget(id) {
 let isSending = false;
 let timer;
 let failures = 0;
+/** The new id of the last event that was sent again after `superseded`. */
+let repeated;
 
 /** Sends all waiting events, one after the other, because order matters: for example follow, then unfollow. */
 export async function drain() {
@@ -79,12 +81,18 @@ export async function drain() {
 async function sendAll() {
   for (let event; (event = waiting().find((one) => !one.refused)); ) {
     try {
-      if (!isOld(event)) succeed(event, await ask("events", event));
+      if (!isOld(event)) succeed(event, await ask("events", event.type === "post" ? { ...event, repliers: undefined } : event));
       else if (MAKES_POST.has(event.type) && (await isThere(event))) succeed(event, { id: event.id });
       // It is not in the log, or it creates no post and can be repeated without harm.
       else change(event.id, { id: eventID() });
     } catch (problem) {
-      if (problem.status === 409 && problem.time) {
+      if (problem.code === "superseded") {
+        // A click of just now has lost to a slow clock. An older action has lost to the user's later one on another device.
+        const mayRepeat = now() - timeOf(event.id) < 10_000 && event.id !== repeated;
+        adjustClock(problem.time);
+        if (mayRepeat) change(event.id, { id: (repeated = eventID()) });
+        else refuse(event, problem);
+      } else if (problem.status === 409 && problem.time) {
         adjustClock(problem.time);
         // With the corrected clock, the event may be old; the next round handles that. Otherwise its id was in the future, so
         // the gateway never accepted it.
@@ -99,6 +107,9 @@ const isOld = ({ id }) => now() - timeOf(id) > OLDEST;
 const isTemporary = ({ status }) => status === 0 || status === 401 || status === 429 || status >= 500;
 
 function succeed(event, kept) {
+  // The limit on replies is an event of its own, and only now is the post's id final.
+  const { type, user_id, id, repliers } = event;
+  if (type === "post" && repliers) send({ type: "limit_replies", user_id, post_id: `${user_id}-${id}`, repliers });
   forget(event.id);
   tell("kept", { event, kept });
 }

@@ -2,10 +2,10 @@
 // then includes the event at `after`, a position in the log.
 
 import { ask, query } from "./api.js";
-import { count, make, say, show, when } from "./dom.js";
+import { count, icon, make, say, show, when } from "./dom.js";
 import { paged } from "./lists.js";
 import { me } from "./me.js";
-import { face, pathOf, person } from "./names.js";
+import { face, nameOf, pathOf, person } from "./names.js";
 import { send } from "./outbox.js";
 import { searchFor, showPosts } from "./posts.js";
 import { decisionNotice } from "./reasons.js";
@@ -71,6 +71,7 @@ export function post([id], parameters) {
   const controls = threadControls();
   const thread = make("div", { class: "posts thread" });
   const figures = make("p", { class: "counts" });
+  const audience = make("span", { class: "hint" });
   let shown;
   const comments = paged({
     path: `posts/${pathOf(id)}/thread`, parameters: viewer(parameters), key: postID, list: make("div", { class: "posts comments" }), draw: showPosts, empty: "No comments yet.", older: "Older comments",
@@ -82,11 +83,12 @@ export function post([id], parameters) {
       const all = [...answer.above, answer.post];
       controls.update(all[0]);
       const keeper = String(all[0].user_id);
+      audience.replaceChildren(...(shown.private ? [icon("lock"), ` Followers of ${nameOf(keeper)} only`] : [icon("globe"), " Public"]));
       showPosts(thread, all.map((one) => ({ ...one, keeper })));
       return answer.replies.map((one) => ({ ...one, keeper }));
     },
   });
-  const below = make("div", { class: "posts" });
+  const below = make("div", { class: "posts", hidden: true });
   const field = make("textarea", { id: "answer", dir: "auto", rows: 2, maxlength: 2000, required: true });
   const write = make(
     "form",
@@ -101,14 +103,16 @@ export function post([id], parameters) {
     },
     make("label", { for: "answer" }, "Your comment"),
     field,
-    make("button", { class: "primary" }, "Comment")
+    make("div", { class: "step" }, audience, make("button", { class: "primary" }, "Comment"))
   );
   async function refresh(after) {
     try {
       await comments.refresh(after);
       below.hidden = false;
-      figures.hidden = write.hidden = Boolean(shown.placeholder) || parameters.has("moderate");
-      if (write.hidden) return;
+      figures.hidden = Boolean(shown.placeholder) || parameters.has("moderate");
+      // A reply that the user has begun must not vanish.
+      write.hidden = figures.hidden || (shown.can_reply === false && !field.value);
+      if (figures.hidden) return;
       const { views } = await ask(query(`posts/${pathOf(id)}/views`, { as: me(), after }));
       const likes = make("a", { href: `#/likes/${pathOf(id)}` }, count(shown.likes, "like"));
       const fresh = make("p", {}, likes, make("span", {}, `${count(views, "view")} in 7 days`));
@@ -129,7 +133,7 @@ export function lines(path, name, key, empty, line) {
   return paged({ path, items: (answer) => answer[name], key, list: make("ul", { class: "rows" }), draw: (list, items) => show(list, items, JSON.stringify, line), empty });
 }
 
-const did = { like: "liked", comment: "commented on", share: "shared", mention: "mentioned you in", follow: "followed you", follow_request: "asked to follow you" };
+const did = { like: "liked", comment: "commented on", share: "shared", mention: "mentioned you in", follow: "followed you", follow_request: "asked to follow you", follow_accepted: "accepted your follow request" };
 const inboxPath = () => `users/${pathOf(me())}/notifications`;
 const noticeKey = ({ kind, post_id: id, time }) => `${time} ${kind} ${id}`;
 
@@ -139,13 +143,15 @@ export function inbox() {
   const user = me();
   /** Notifications keep their badges while the page is open. */
   const fresh = new Set();
-  let [newest, marked] = [0, 0];
+  let newest = 0;
+  let hasUnread = false;
   const notices = lines(inboxPath(), "notifications", noticeKey, "Nobody has reacted yet.", (notice) => {
     const { kind, post_id: id, people, names, time, text } = notice;
     if (notice.unread) {
       fresh.add(noticeKey(notice));
-      newest = Math.max(newest, time);
+      hasUnread = true;
     }
+    newest = Math.max(newest, time);
     const badge = fresh.has(noticeKey(notice)) && make("span", { class: "badge" }, "new");
     const decision = decisionNotice(notice);
     if (decision) return make("li", {}, make("div", {}, decision, make("small", {}, when(time))), badge);
@@ -156,7 +162,9 @@ export function inbox() {
   });
   async function refresh(after) {
     await notices.refresh(after);
-    if (newest > marked && notices.elements[0].isConnected && !document.hidden) send({ type: "mark_read", user_id: user, until: (marked = newest) });
+    if (!hasUnread || !notices.elements[0].isConnected || document.hidden) return;
+    hasUnread = false;
+    send({ type: "mark_read", user_id: user, until: newest });
   }
   return card("Inbox", { elements: notices.elements, refresh });
 }
@@ -164,7 +172,7 @@ export function inbox() {
 export function trends() {
   const rows = lines("trends", "trends", ({ tag }) => tag, "No trends now. A trend needs five people in five minutes.", ({ tag, people, usual }) => {
     const times = usual < 1 ? "less than 1" : Math.round(usual);
-    return make("li", {}, make("div", {}, make("a", { href: searchFor(`#${tag}`), dir: "auto" }, `#${tag}`), make("small", {}, `${count(people, "person", "people")} in 5 minutes, usually ${times}`)));
+    return make("li", {}, make("div", {}, make("a", { class: "tag", href: searchFor(`#${tag}`), dir: "auto" }, `#${tag}`), make("small", {}, `${count(people, "person", "people")} in 5 minutes, usually ${times}`)));
   });
   return card("Trends", rows);
 }

@@ -1,11 +1,11 @@
 // The pages about people: a profile, its followers, who liked a post, and whom to follow.
 
-import { accountButtons, followerButton, requests } from "./account.js";
-import { ask, query } from "./api.js";
+import { accountButtons, removeFollowerButton, requests } from "./account.js";
+import { ask, askIfExists, query } from "./api.js";
 import { count, icon, make, show } from "./dom.js";
 import { paged } from "./lists.js";
 import { act, isDone, me } from "./me.js";
-import { face, handle, lookOf, nameOf, pathOf, person, remember } from "./names.js";
+import { face, handle, lockOf, lookOf, nameOf, pathOf, person, remember } from "./names.js";
 import { send } from "./outbox.js";
 import { card, lines, posts, viewer } from "./pages.js";
 import { role, withReason } from "./reasons.js";
@@ -20,7 +20,7 @@ const VERBS = { follow: ["Follow", "Following", "Stop following"], mute: ["Mute"
  * @param {keyof VERBS} kind @param {User} user @param {boolean} [told]
  */
 function bond(kind, user, told = false) {
-  const button = make("button", { type: "button" });
+  const button = make("button", { type: "button", class: kind === "block" && "danger" });
   button.onclick = () => {
     act(isDone(kind, user, told) ? `un${kind}` : kind, { target_id: String(user) });
     button.update(told);
@@ -56,7 +56,7 @@ function profileForm(profile) {
 }
 
 /**
- * @param {string[]} parts the user's id, and perhaps `followers`
+ * @param {string[]} parts the user's id, and perhaps `followers` or `following`
  * @param {URLSearchParams} parameters
  */
 export function user([id = "", part], parameters) {
@@ -64,27 +64,33 @@ export function user([id = "", part], parameters) {
   const isMe = id === me();
   const buttons = isMe ? [] : [bond("follow", id), bond("mute", id), bond("block", id)];
   const about = make("div");
-  const does = make("div", { class: "buttons" }, buttons);
+  const does = make("div", { class: "buttons", hidden: true }, buttons);
   const head = make("section", { class: "card profile" }, about, does);
   const account = accountButtons();
-  const remover = (/** @type {User} */ follower) => isMe && followerButton("remove_follower", "Remove", follower);
-  const below = part === "followers" ? users("Followers", path, "followers", "No followers to show.", remover) : posts(`${path}/posts`, viewer(parameters), "No posts to show.");
+  const remover = (/** @type {User} */ follower) => isMe && removeFollowerButton(follower);
+  function list() {
+    if (part === "followers") return users("Followers", path, "followers", "No followers to show.", remover);
+    if (part === "following" && isMe) return following();
+    return posts(`${path}/posts`, viewer(parameters), "No posts to show.");
+  }
+  const below = list();
   const lists = make("div", { class: "posts" }, below.elements);
   let look = "";
 
   /** @param {string} after */
   async function refresh(after) {
-    const answer = await ask(query(path, { ...viewer(parameters), after })).catch((/** @type {{ status: number }} */ problem) => {
-      if (problem.status !== 404 && problem.status !== 400) throw problem;
-    });
-    does.hidden = lists.hidden = !answer;
-    if (!answer) {
+    const profile = (await askIfExists(query(path, { ...viewer(parameters), after })))?.user;
+    const exists = profile && (isMe || parameters.has("moderate") || (await isInUse(profile)));
+    does.hidden = lists.hidden = !exists;
+    if (!exists) {
       look = "";
       return about.replaceChildren(make("p", { class: "empty" }, "There is no such user."));
     }
-    const profile = answer.user;
-    remember([{ user_id: id, name: profile.name, handle: profile.handle, picture: profile.picture }]);
-    if (!isMe) buttons[0].needsConsent = profile.locked && !profile.followed;
+    remember([{ ...profile, user_id: id }]);
+    if (!isMe) {
+      buttons[0].needsConsent = profile.locked && !profile.followed;
+      buttons[0].hidden = profile.blocked;
+    }
     account.update(Boolean(profile.locked));
     [profile.followed || Boolean(profile.requested), profile.muted, profile.blocked].forEach((told, index) => buttons[index]?.update(told));
     if (isMe && !does.firstChild) does.append(profileForm(profile), account);
@@ -93,8 +99,10 @@ export function user([id = "", part], parameters) {
     }
     if (look !== (look = JSON.stringify(profile))) {
       document.title = `${nameOf(id)} · StreamSocial`;
-      const counts = make("p", { class: "counts" }, make("a", { href: `#/user/${pathOf(id)}` }, count(profile.posts, "post")), make("a", { href: `#/user/${pathOf(id)}/followers` }, count(profile.followers, "follower")), `${profile.following.toLocaleString("en")} following`);
-      about.replaceChildren(face(id), make("h2", {}, make("bdi", {}, nameOf(id))), handle(id) ?? "", make("p", { class: "bio", dir: "auto" }, profile.bio), counts);
+      // Only users themselves may read whom they follow.
+      const followed = make(isMe ? "a" : "span", { href: isMe && `#/user/${pathOf(id)}/following` }, count(profile.following, "following", "following"));
+      const counts = make("p", { class: "counts" }, make("a", { href: `#/user/${pathOf(id)}` }, count(profile.posts, "post")), make("a", { href: `#/user/${pathOf(id)}/followers` }, count(profile.followers, "follower")), followed);
+      about.replaceChildren(face(id), make("h2", {}, make("bdi", {}, nameOf(id)), lockOf(id)), handle(id) ?? "", make("p", { class: "bio", dir: "auto" }, profile.bio), counts);
       if (profile.locked) about.append(make("p", { class: "private" }, "This account is private. Only accepted followers see its posts."));
       const suspension = isMe ? "Your account is suspended. Nobody sees you or your posts." : "This account is suspended.";
       if (profile.suspended) about.append(make("p", { class: "waiting" }, suspension));
@@ -102,6 +110,34 @@ export function user([id = "", part], parameters) {
     await below.refresh(after);
   }
   return { title: "Profile", elements: [head, lists], refresh };
+}
+
+/**
+ * Users need no registration, so the gateway has a profile for any id. Its search finds only ids that have acted.
+ * @param {Record<string, unknown>} profile
+ */
+async function isInUse({ user_id: id, ...rest }) {
+  if (Object.values(rest).some(Boolean)) return true;
+  const found = await askIfExists(query("people", { q: id, as: me() }));
+  return !found || found.people.includes(id);
+}
+
+/** Those whom the user follows, or has asked to follow. */
+function following() {
+  const list = make("ul", { class: "rows" });
+  const nothing = make("p", { class: "empty", hidden: true }, "You follow nobody yet.");
+  /** @param {string} after */
+  async function refresh(after) {
+    const { following: followed, requested = [] } = await ask(query(`users/${pathOf(me())}/following`, { after }));
+    show(list, [...requested, ...followed], (/** @type {User} */ id) => `${id} ${requested.includes(id)}`, (/** @type {User} */ id) => {
+      const button = bond("follow", id, true);
+      button.needsConsent = requested.includes(id);
+      button.update(true);
+      return row(id, handle(id), button);
+    });
+    nothing.hidden = list.children.length > 0;
+  }
+  return card("Following", { elements: [list, nothing], refresh });
 }
 
 /** @param {HTMLElement} list @param {User[]} all @param {(id: User) => unknown} [button] */
@@ -167,12 +203,12 @@ function reasonFor(suggestion) {
   if (suggestion.followed_by) return ["followed by ", person(suggestion.followed_by)];
   if (suggestion.follows_you) return "follows you";
   if (suggestion.nearby) return "in your wider circle";
-  return suggestion.popular ? "popular" : "active here";
+  return suggestion.popular ? "popular" : "recently active";
 }
 
 export function suggested() {
   const list = make("ul", { class: "rows suggested" });
-  const nothing = make("p", { class: "empty", hidden: true }, "There is nobody to suggest yet.");
+  const nothing = make("p", { class: "empty" }, "Loading…");
   /** @type {Suggestion[]} */
   let found = [];
 
@@ -190,6 +226,7 @@ export function suggested() {
   function draw() {
     const shown = found.filter((one) => !isDone("dismiss_suggestion", one.user_id));
     show(list, shown, JSON.stringify, (/** @type {Suggestion} */ one) => row(one.user_id, reasonFor(one), [bond("follow", one.user_id), dismissButton(one.user_id)]));
+    nothing.textContent = "There is nobody to suggest yet.";
     nothing.hidden = shown.length > 0;
   }
 

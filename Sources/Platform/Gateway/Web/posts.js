@@ -4,6 +4,7 @@ import { act, isDone, isHidden, me } from "./me.js";
 import { face, handle, lookOf, nameOf, pathOf, person, picture } from "./names.js";
 import { send } from "./outbox.js";
 import { role, withReason } from "./reasons.js";
+import { button, menu, toast, withDialog } from "./widgets.js";
 
 export const searchFor = (words) => `#/search?q=${encodeURIComponent(words)}`;
 
@@ -39,22 +40,16 @@ export function fold(element, text) {
   return isLong ? button : "";
 }
 
-/** Rarer actions. `items` makes them when the menu opens for the first time. */
-function menu(items) {
-  const list = make("div", { class: "card" });
-  const ontoggle = () => list.firstChild || list.append(...items().filter(Boolean));
-  return make("details", { class: "menu", name: "menu", ontoggle }, make("summary", { "aria-label": "More", title: "More" }, icon("more")), list);
-}
-
 /** Only the list of saved posts says that a post is saved. */
 function saveButton({ post_id: id, saved }) {
-  const label = () => (isDone("save", id, saved) ? "Remove from saved" : "Save for later");
-  function onclick() {
-    act(isDone("save", id, saved) ? "unsave" : "save", { post_id: id });
-    button.textContent = label();
-  }
-  const button = make("button", { type: "button", onclick }, label());
-  return button;
+  const isSaved = isDone("save", id, saved);
+  return button(isSaved ? "Remove from saved" : "Save for later", () => actWithUndo(isSaved ? "unsave" : "save", { post_id: id }, isSaved ? "Removed from saved" : "Saved"));
+}
+
+function actWithUndo(type, object, words) {
+  const user = me();
+  act(type, object);
+  toast(words, () => act(type.startsWith("un") ? type.slice(2) : `un${type}`, { ...object, user_id: user }));
 }
 
 /** Stands for a post that is not shown, but has replies. */
@@ -67,16 +62,16 @@ function action(name, label, onclick) {
 }
 
 /** A form that takes the place of a post's text. */
-function editor(post, close) {
+export function editor(post, verb, save, close) {
   const field = make("textarea", { rows: 3, dir: "auto", required: !post.attachments, "aria-label": "The post's text" });
   field.value = post.text;
   function onsubmit(event) {
     event.preventDefault();
     const text = field.value.trim();
-    if ((text || post.attachments) && text !== post.text) send({ type: "edit", user_id: me(), post_id: post.post_id, text, attachments: text ? undefined : post.attachments });
+    if (text || post.attachments) save(text);
     close();
   }
-  return make("form", { class: "editor", onsubmit }, field, make("div", {}, make("button", { type: "button", onclick: close }, "Cancel"), make("button", { class: "primary" }, "Save")));
+  return make("form", { class: "editor", onsubmit }, field, make("div", {}, make("button", { type: "button", onclick: close }, "Cancel"), make("button", { class: "primary" }, verb)));
 }
 
 const marks = (post) => [post.edited && "edited", post.private && "followers only", post.taken_down && "taken down", post.suspended && "suspended"].filter(Boolean).join(" · ");
@@ -92,14 +87,18 @@ export function card(first) {
     act(isDone(kind, id, shown[told]) ? `un${kind}` : kind, { post_id: id });
     element.update(shown);
   };
-  function leave(type, object) {
-    act(type, object);
+  function leave(type, object, words) {
+    if (words) actWithUndo(type, object, words);
+    else act(type, object);
     element.remove();
     document.getElementById("main").focus({ preventScroll: true });
   }
   function edit() {
     if (text.hidden) return;
-    const form = editor(shown, () => {
+    function save(words) {
+      if (words !== shown.text) send({ type: "edit", user_id: me(), post_id: id, text: words, attachments: words ? undefined : shown.attachments });
+    }
+    const form = editor(shown, "Save", save, () => {
       form.remove();
       text.hidden = false;
     });
@@ -110,22 +109,21 @@ export function card(first) {
   const like = action("like", "Like", toggle("like", "liked"));
   const share = action("share", "Share with your followers", toggle("share", "shared"));
   const comment = make("a", { href: address, title: "Comments" }, icon("comment"), make("span"));
-  const rest =
-    author === me()
-      ? [action("edit", "Edit", edit), action("delete", "Delete", () => confirm("Delete this post? It disappears for everybody.") && leave("delete", { post_id: id }))]
-      : [
-          action("mute", "Mute the author", () => leave("mute", { target_id: author })),
-          action("block", "Block the author", () => confirm(`Block ${nameOf(author)}? You will no longer see each other.`) && leave("block", { target_id: author })),
-          menu(() => [
-            saveButton(shown),
-            shown.about && [authorOf(shown.about), shown.keeper].includes(me()) && make("button", { type: "button", onclick: () => leave("hide", { post_id: id }) }, "Hide this reply"),
-            withReason("report", { post_id: id }),
-            role.isModerator && withReason("take_down", { post_id: id }),
-          ]),
-        ];
+  const ownItems = () => [
+    button("Edit", edit),
+    withDialog("Delete", "This post will disappear for everybody. This cannot be undone.", [], () => leave("delete", { post_id: id }), "danger"),
+  ];
+  const othersItems = () => [
+    shown.about && [authorOf(shown.about), shown.keeper].includes(me()) && button("Hide this reply", () => leave("hide", { post_id: id }, "Reply hidden")),
+    button("Mute the author", () => leave("mute", { target_id: author }, `Muted ${nameOf(author)}`)),
+    withReason("report", { post_id: id }),
+    withDialog("Block the author", `You and ${nameOf(author)} will no longer see each other.`, [], () => leave("block", { target_id: author }), "danger"),
+    role.isModerator && !shown.taken_down && withReason("take_down", { post_id: id }),
+  ];
+  const rest = menu(() => [saveButton(shown), ...(author === me() ? ownItems() : othersItems())]);
   const [above, by, text, images] = [make("p", { class: "above" }), make("p", { class: "by" }), make("p", { class: "words", dir: "auto" }), make("div", { class: "images" })];
   const [unfold, more] = [make("div"), make("a", { href: address, hidden: true }, "More replies")];
-  const element = make("article", {}, above, make("span"), make("div", {}, by, text, unfold, images, make("div", { class: "does" }, comment, share, like, make("span", { class: "gap" }), rest), more));
+  const element = make("article", { tabindex: -1 }, above, make("span"), make("div", {}, by, text, unfold, images, make("div", { class: "does" }, comment, share, like, make("span", { class: "gap" }), rest), more));
 
   /** Elements are replaced only after a change, so that a selection and the focus stay. */
   function draw(post) {
@@ -147,6 +145,8 @@ export function card(first) {
     shown = post;
     draw(post);
     more.hidden = !post.more;
+    like.hidden = Boolean(post.taken_down || post.suspended);
+    share.hidden = like.hidden || Boolean(post.private && !post.shared);
     comment.querySelector("span").textContent = post.comments || "";
     comment.setAttribute("aria-label", count(post.comments, "comment"));
     for (const [button, number, kind, told] of [[like, post.likes, "like", post.liked], [share, post.shares, "share", post.shared]]) {

@@ -1,10 +1,11 @@
 // Reports and moderators' decisions. Each needs a reason, which a dialog asks for.
 
 import { ask } from "./api.js";
-import { make, say } from "./dom.js";
+import { make } from "./dom.js";
 import { now } from "./ids.js";
 import { me } from "./me.js";
-import { send } from "./outbox.js";
+import { outbox, send } from "./outbox.js";
+import { toast, withDialog } from "./widgets.js";
 
 /** @typedef {{ post_id: string } | { target_id: string } | { reporter_id: string }} Subject */
 
@@ -25,32 +26,19 @@ const WORDS = {
  * @type {Record<string, object>}
  */
 const EVENTS = { dismiss_sender: { type: "dismiss" }, erase: { type: "take_down", erase: true } };
-const TELLS_THE_USER = ["take_down", "erase", "restore", "suspend", "unsuspend"];
+const SANCTIONS = ["take_down", "erase", "suspend"];
+const TELLS_THE_USER = [...SANCTIONS, "restore", "unsuspend"];
 const DAY = 86_400_000;
 
 /** What the token says. Without a user, the page can act as anybody. */
-export const role = { isModerator: false, user: "" };
+export const role = { isModerator: false, user: "", isLocal: false, dashboard: "" };
 
 export async function learnRole() {
   const answer = await ask("me");
   role.isModerator = answer.moderator;
   role.user = String(answer.user_id ?? "");
-}
-
-/**
- * A button that explains its effect in a dialog, and acts when the user confirms it.
- * @param {string} verb @param {string} effect @param {unknown[]} fields @param {() => void} onsubmit
- */
-export function withDialog(verb, effect, fields, onsubmit) {
-  function open() {
-    const cancel = make("button", { type: "button", onclick: () => dialog.close() }, "Cancel");
-    const buttons = make("div", { class: "buttons" }, cancel, make("button", { class: "primary" }, verb));
-    const form = make("form", { method: "dialog", onsubmit }, make("h2", {}, verb), make("p", {}, effect), fields, buttons);
-    const dialog = make("dialog", { class: "card", "aria-label": verb, onclose: () => dialog.remove() }, form);
-    document.body.append(dialog);
-    dialog.showModal();
-  }
-  return make("button", { type: "button", onclick: open }, verb);
+  role.isLocal = Boolean(answer.local_development);
+  role.dashboard = answer.dashboard_url ?? "";
 }
 
 /**
@@ -58,24 +46,29 @@ export function withDialog(verb, effect, fields, onsubmit) {
  * @param {keyof WORDS} type @param {Subject} subject
  */
 export function withReason(type, subject) {
-  const [verb, effect, done] = WORDS[type];
+  const [verb, effect] = WORDS[type];
   const reason = make("textarea", { rows: 3, dir: "auto", maxlength: 500, required: true });
-  const statement = make("textarea", { rows: 2, dir: "auto", maxlength: 500 });
+  const statement = make("textarea", { rows: 2, dir: "auto", maxlength: 500, required: SANCTIONS.includes(type) });
   const days = make("input", { type: "number", min: 1, max: 3650 });
   const fields = [
     make("label", {}, "Reason, for moderators", reason),
     TELLS_THE_USER.includes(type) && make("label", {}, "What the user is told", statement),
     type === "suspend" && make("label", {}, "Days, or empty for no end ", days),
   ];
-  const button = withDialog(verb, effect, fields, () => {
+  function onsubmit() {
     const until = days.value ? Math.round(now() + days.valueAsNumber * DAY) : undefined;
     send({ type, ...EVENTS[type], user_id: me(), ...subject, reason: reason.value, statement: statement.value.trim() || undefined, until });
-    button.textContent = done;
-    button.disabled = true;
-    say(done);
-  });
-  return button;
+  }
+  return withDialog(verb, effect, fields, onsubmit, SANCTIONS.includes(type) ? "danger" : "");
 }
+
+// Only the gateway's answer confirms a decision, because it may refuse one.
+outbox.addEventListener("kept", (kept) => {
+  /** @type {{ type: keyof WORDS, erase?: boolean }} */
+  const event = /** @type {CustomEvent} */ (kept).detail.event;
+  const words = WORDS[event.erase ? "erase" : event.type];
+  if (words) toast(words[2]);
+});
 
 /** @type {Record<string, string>} */
 const TOLD = {
@@ -93,9 +86,11 @@ export function duration({ until, erase }) {
 
 /**
  * The words of a notification about a decision. Null for any other.
- * @param {{ kind: string, statement?: string | null, until?: number, erase?: boolean }} notice
+ * @param {{ kind: string, text?: string, statement?: string | null, until?: number, erase?: boolean }} notice
  */
 export function decisionNotice(notice) {
   if (!TOLD[notice.kind]) return null;
-  return [make("b", {}, TOLD[notice.kind], duration(notice)), make("p", { class: "words", dir: "auto" }, notice.statement)];
+  const why = notice.statement || (SANCTIONS.includes(notice.kind) ? "No reason was given." : "");
+  const post = notice.text ? make("blockquote", { class: "excerpt", dir: "auto" }, notice.text) : null;
+  return [make("b", {}, TOLD[notice.kind], duration(notice)), post, make("p", { class: "words", dir: "auto" }, why)];
 }

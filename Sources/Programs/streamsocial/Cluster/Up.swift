@@ -113,7 +113,9 @@ enum Up {
     ]
     if gatewayPort > 0 {
       let options = try PlatformCommand.options(arguments, servers: cluster.bootstrapServers, port: gatewayPort)
-      let platform = try PlatformCommand.platform(options)
+      var local = options
+      local.localDashboard = dashboard?.url ?? ""
+      let platform = try PlatformCommand.platform(local)
       platform.supervise(policy(arguments), say: say)
       steps.append(
         Supervisor.Step(platform) { failure in
