@@ -15,7 +15,7 @@ from support.paths import PROGRAM, ROOT
         ("group --bootstrap-server 127.0.0.1:9092 --reset-offsets", ["groups seek"]),
         ("nodes decommission 4", ["nodes remove"]),
         ("mirror failover", ["mirror promote", "mirror switch"]),
-        ("backup", ["topics save", "up --bucket"]),
+        ("backup", ["bucket", "topics save"]),
         ("kafka-consumer-groups.sh --list", ["groups"]),
         ("kafka-topics.sh", ["topics"]),
     ],

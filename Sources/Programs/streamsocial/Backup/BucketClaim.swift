@@ -14,6 +14,10 @@ enum BucketClaim {
 
   static let command: Command = Command(
     "bucket", summary: "Take ownership of the S3 bucket, or disable tiered storage",
+    discussion: """
+      Brokers back up continuously once they have remote.log.storage.system.enable=true and streamsocial.remote.url. See
+      docs/guides/bucket.md to set this up, and `streamsocial restore` to check or restore the backup.
+      """,
     examples: [Example("streamsocial bucket claim", "shows whether a clone owns the bucket")],
     subcommands: [claim, BucketUntier.command])
 

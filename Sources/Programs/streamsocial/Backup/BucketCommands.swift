@@ -20,7 +20,7 @@ enum BucketCommands {
   private static let undo = Option.flag("undo", help: "Let the downloaded records leave the disk again; nodes may run")
 
   static let restore: Command = Command(
-    "restore", summary: "Fill an empty cluster from the backup in a bucket",
+    "restore", summary: "Restore a cluster from its S3 backup, or check the backup",
     discussion: """
       Brings back records at their offsets, topics, settings, users, rights and the offsets of groups, and says up to
       which moment everything is there. The nodes must be stopped, and their directories empty. Restore every node, one
@@ -61,7 +61,7 @@ enum BucketCommands {
   }
 
   static let download: Command = Command(
-    "download", summary: "Bring a stopped node's old records back from the bucket",
+    "download", summary: "Download a stopped node's remote segments from S3",
     discussion: """
       Afterwards the node starts without the bucket, and so does Apache Kafka. If it keeps the bucket, the records stay
       on its disk, so you can turn a topic's tiering off without loss. The bucket is not changed.

@@ -12,7 +12,7 @@ enum Status {
     help: "Run until interrupted, and print a line whenever the verdict changes; with --output json a line each second")
 
   static let command: Command = Command(
-    "status", summary: "Show whether a cluster is healthy: verdict, brokers, mirrors, incomplete partitions",
+    "status", summary: "Show a cluster's health: brokers, mirrors and under-replicated partitions",
     discussion: """
       The exit code is 10 unless the verdict is healthy. It also says whether users of the social platform can post and
       read, if the platform runs in --data-dir or --gateway names it. `status` writes no test events, so it does not know

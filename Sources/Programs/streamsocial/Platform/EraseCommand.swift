@@ -34,7 +34,7 @@ enum EraseCommand {
   }
 
   static let command: Command = Command(
-    "erase", summary: "Erase deleted posts and accounts from the logs, the mirrors and the results",
+    "erase", summary: "Erase deleted posts and accounts from logs, mirrors and materialized views (GDPR)",
     discussion: """
       Copies each partition without the deleted and replaced texts to the topic user-actions-history, and deletes the old
       records. This cannot be undone. The platform goes on meanwhile, and results can still be rebuilt. Other programs that
