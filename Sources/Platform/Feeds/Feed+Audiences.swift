@@ -31,6 +31,7 @@ extension Feed {
       around.locks[owner] = Relations.State(stamp: .max, holds: audiences.isLocked[owner] ?? true)
     }
     for owner in locked where around.isPublic(owner) { around.locks[owner] = nil }
+    locked.formUnion(around.threads.wasPrivateAtDeletion.filter(\.value).keys.map(\.author))
     return try informedViewer(visiting: locked.union(owners.filter { !around.isPublic($0) }))
   }
 
@@ -59,8 +60,42 @@ extension Feed {
   /// The number of a private account's accepted followers who are not suspended.
   func acceptedCount(of owner: UserID) throws(DatabaseError) -> Int64 {
     let (guests, ties) = try view.guests(of: owner)
-    let accepted = guests.filter { ties.isAcceptedFollower($0, of: owner) }
-    return Int64(try accepted.count - view.absences(among: accepted).count)
+    let lock = ties.locks[owner]
+    // The database counts the kept followers, so only the exceptions are loaded.
+    var count: Int64 = 0
+    if let cutoff = lock?.keptUntil { count = try view.followerCount(of: owner, until: cutoff) }
+    let absences = try view.absences(among: guests)
+    for guest in guests where absences[guest] == nil {
+      if ties.isAcceptedFollower(guest, of: owner) { count += 1 }
+      if ties.predates(lock, follow: guest, of: owner) { count -= 1 }
+    }
+    return count
+  }
+
+  /// Those of these users whose acceptance of the viewer holds, and whom the viewer may see.
+  func stillAccepting(among owners: [UserID]) throws(DatabaseError) -> Set<UserID> {
+    guard let user = viewer.user, !owners.isEmpty else { return [] }
+    let ties = try view.ties(for: owners.map { Reaction(user, to: .user($0), at: 0) })
+    return Set(try present(owners).filter { ties.hasAccepted($0, user) && ties.isAcceptedFollower(user, of: $0) })
+  }
+
+  /// Marks the posts below which the viewer may not reply. `around` has the limits of the comments' threads.
+  func applyReplyLimits(to posts: inout [VisiblePost?], given around: Relations) throws(DatabaseError) {
+    guard let user = viewer.user else { return }
+    var limited: [(place: Int, owner: UserID, repliers: Repliers)] = []
+    for case (let place, let post?) in posts.enumerated() where !post.isInOwnThread {
+      let top = post.about.map(around.threads.top) ?? post.post
+      let repliers = post.about == nil ? post.repliers : around.limits[top]?.repliers ?? .everybody
+      if repliers != .everybody { limited.append((place, top.author, repliers)) }
+    }
+    if limited.isEmpty { return }
+    let follows = Set(limited.map(\.owner)).flatMap {
+      [Reaction(user, to: .user($0), at: 0), Reaction($0, to: .user(user), at: 0)]
+    }
+    let ties = try view.ties(for: follows)
+    for (place, owner, repliers) in limited {
+      posts[place]?.mayReply = ties.isAmong(repliers, user, of: owner, at: .max)
+    }
   }
 
   /// A page of those who have asked to follow a private account, and pass a test.
@@ -78,6 +113,13 @@ extension Feed {
 }
 
 extension FeedReader {
+  /// The private accounts whose answer a user waits for.
+  public func requested(by user: UserID) throws(DatabaseError) -> [UserID] {
+    try read(as: user, follows: Feed.maximumFollowed) { feed throws(DatabaseError) in
+      try feed.present(feed.closed(among: feed.followed(by: user)).sorted())
+    }
+  }
+
   /// Those who wait for a private account's answer, the newest first.
   public func requests(to user: UserID, limit: Int, before: EventID? = nil) throws(DatabaseError) -> Page<
     UserID, EventID

@@ -29,7 +29,9 @@ struct Feed {
     }
     var around = try relations(for: shares, comments: comments, counting: counting)
     let viewer = try informedViewer(of: posts, completing: &around)
-    return posts.map { post in post.flatMap { viewer.show($0, given: around) } }
+    var shown = posts.map { post in post.flatMap { viewer.show($0, given: around) } }
+    try applyReplyLimits(to: &shown, given: around)
+    return shown
   }
 
   /// What decides whether these count. The shared posts are known not to be deleted.

@@ -9,27 +9,45 @@ extension FeedReader {
     case user(UserID)
     case handle(String)
     case post(PostReference)
+    /// A search or a list of people.
+    case everybody
   }
 
   /// A reader for a moderator's page about a subject. A moderator who is suspended or deleted reads as a user.
   public func reading(_ subject: Subject, as moderator: Moderator) throws(DatabaseError) -> FeedReader {
     if let own = moderator.user, try isAbsent(own) { return self }
     let reader = FeedReader(results, cleared: cleared)
+    reader.ignoresBlocks = subject == .everybody
     reader.sight = try results.view { view throws(DatabaseError) -> Moderator.Sight? in
       guard let user = try Self.user(behind: subject, view) else { return nil }
-      return moderator.sight(of: user, hasCase: try view.hasCase(user, for: moderator))
+      let cases = try view.openCases(about: user, for: moderator)
+      reader.appealable = cases.posts
+      return moderator.sight(of: user, hasCase: cases.account)
     }
     return reader
   }
 
   private static func user(behind subject: Subject, _ view: TimelineView) throws(DatabaseError) -> UserID? {
     switch subject {
+    case .everybody: return nil
     case .user(let user): return user
     case .handle(let handle):
       let bare = String(handle.unicodeScalars.drop { $0 == "@" })
       return HandleClaim.winner(of: try view.claims(toHandles: [bare])[0])?.user
     case .post(let reference): return try view.find([reference])[reference]?.author
     }
+  }
+}
+
+extension Feed {
+  /// The viewer's own posts despite their sanctions, so that a notification can say which one it is about.
+  func ownPosts(_ posts: [PostFacts]) throws(DatabaseError) -> [PostID: VisiblePost] {
+    if posts.isEmpty { return [:] }
+    var author = viewer
+    author.sight = .allPosts
+    let own: [PostFacts?] = posts.filter { $0.post.author == viewer.user && !$0.isShare }
+    let shown = try Feed(view: view, viewer: author, follows: [], cleared: nil).show(own).compactMap(\.self)
+    return Dictionary(shown.map { ($0.post, $0) }) { first, _ in first }
   }
 }
 

@@ -16,6 +16,10 @@ public final class FeedReader {
   package var pardoned: UserID?
   /// Nil unless it reads for a moderator.
   var sight: Moderator.Sight?
+  /// See `Viewer.appealable`.
+  var appealable: Set<PostID> = []
+  /// For a moderator's search, from which blocks and mutes hide nothing.
+  var ignoresBlocks = false
 
   /// Without `cleared`, every check is made.
   public init(_ results: SocialReader, cleared: ClearedChecks.Access? = nil) {
@@ -31,7 +35,13 @@ public final class FeedReader {
       var view = view
       view.pardoned = pardoned
       var found = try view.viewer(user, follows: follows)
+      if ignoresBlocks {
+        var relations = Relations()
+        relations.bonds = found.viewer.relations.bonds.filter { $0.key.kind != .block && $0.key.kind != .mute }
+        found.viewer = Viewer(user, relations)
+      }
       found.viewer.sight = sight
+      found.viewer.appealable = appealable
       lastViewer = found.viewer
       return try body(Feed(view: view, viewer: found.viewer, follows: found.follows, cleared: cleared))
     }

@@ -7,8 +7,11 @@ import Visibility
 /// A post or an account as moderators see it.
 public struct Moderated: Sendable, Equatable {
   public var target: Bond.Target
-  /// Nil for an account, and for a deleted post.
+  /// Nil for an account, for a deleted post, and if it `isPrivate`.
   public var post: VisiblePost?
+  /// Whether the post's content and evidence are left out, because it is private and no case is open.
+  public var isPrivate = false
+  var isPostDeleted = false
   public var isTakenDown = false
   /// Whether the account, or the post's author, is suspended.
   public var isSuspended = false
@@ -17,7 +20,7 @@ public struct Moderated: Sendable, Equatable {
   /// What it was when it was reported, the oldest version first.
   public var evidence: [ReportedVersion] = []
 
-  public var isDeleted: Bool { target.post == nil ? isAccountDeleted : post == nil }
+  public var isDeleted: Bool { target.post == nil ? isAccountDeleted : isPostDeleted }
 }
 
 /// The open reports about one post or account.
@@ -91,17 +94,42 @@ extension FeedReader {
     let erased = Set(try view.erasedByModerators(among: ids.filter { posts[$0] == nil }).map(Bond.Target.post))
     let versions = try view.reportedVersions(of: targets.filter { !erased.contains($0) }, count: mostVersions, now: now)
     let absences = try view.absences(among: targets.map(\.user))
+    let unreadable = try unreadable(among: ids, for: moderator, view)
     var subjects: [Bond.Target: Moderated] = [:]
     for target in targets {
       let post = target.post.flatMap { posts[$0] }
-      var subject = Moderated(target: target, post: post.map { moderator.show($0) })
+      var subject = Moderated(target: target)
+      subject.isPrivate = target.post.map(unreadable.contains) ?? false
+      subject.isPostDeleted = post == nil
       subject.isTakenDown = post?.isTakenDown ?? erased.contains(target)
       subject.isSuspended = absences[target.user] == .suspended
       subject.isAccountDeleted = absences[target.user] == .deleted
-      subject.evidence = versions[target] ?? []
+      if !subject.isPrivate {
+        subject.post = post.map { moderator.show($0) }
+        subject.evidence = versions[target] ?? []
+      }
       subjects[target] = subject
     }
     return subjects
+  }
+
+  /// The posts in private threads that the moderator may read neither as a follower nor for an open case.
+  private static func unreadable(among posts: [PostID], for moderator: Moderator, _ view: TimelineView)
+    throws(DatabaseError) -> Set<PostID>
+  {
+    var around = Relations()
+    around.threads = try view.threads(above: posts)
+    around.locks = try view.locks(of: posts.map { around.threads.top(of: $0).author })
+    let restricted = posts.filter { around.threads.firstPost(of: $0).map(around.isPrivate) ?? true }
+    let feed = Feed(view: view, viewer: Viewer(moderator.user), follows: [], cleared: nil)
+    let viewer = try feed.informedViewer(visiting: Set(restricted.map { around.threads.top(of: $0).author }))
+    let foreign = restricted.filter { around.threads.firstPost(of: $0).map { viewer.readsPrivate($0.author) } != true }
+    var unreadable: Set<PostID> = []
+    for (author, own) in Dictionary(grouping: foreign, by: \.author) {
+      let cases = try view.openCases(about: author, for: moderator)
+      if !cases.account { unreadable.formUnion(Set(own).subtracting(cases.posts)) }
+    }
+    return unreadable
   }
 
   /// The decisions about everybody, or about one user and the user's posts, the newest first. Those about deleted

@@ -10,14 +10,25 @@ extension FeedReader {
   public func notifications(of user: UserID, limit: Int, before: EventID? = nil) throws(DatabaseError)
     -> Page<Notice, EventID>
   {
-    try results.inbox { rows throws(DatabaseError) in
-      if try rows.isGone(user) { return Page() }
-      return try read(as: user) { feed throws(DatabaseError) in
-        let (mark, hasDecisions) = try feed.view.inboxState(of: user)
-        let inbox = Inbox(user: user, rows: rows, feed: feed, readMark: mark, hasDecisions: hasDecisions)
-        var page = try inbox.page(limit: limit, before: before ?? .afterAll)
-        for place in page.items.indices { page.items[place].isUnread = page.items[place].stamp > mark }
-        return page
+    let page = try readInbox(of: user) { inbox throws(DatabaseError) in
+      try inbox.page(limit: limit, before: before ?? .afterAll)
+    }
+    return page ?? Page()
+  }
+
+  /// Nil if the user has deleted the account.
+  func readInbox<Result: Sendable>(of user: UserID, _ body: (Inbox) throws(DatabaseError) -> Result)
+    throws(DatabaseError) -> Result?
+  {
+    try results.inbox { rows throws(DatabaseError) -> Result? in
+      if try rows.isGone(user) { return nil }
+      return try read(as: user) { feed throws(DatabaseError) -> Result in
+        let (time, markedAt, hasDecisions) = try feed.view.inboxState(of: user)
+        let keys = try feed.view.mentionKeys(of: user)
+        var mark = ReadMark(time: time)
+        if let markedAt { try mark.findLateEvents(of: user, keys: Array(keys.keys), after: markedAt, rows, feed.view) }
+        return try body(
+          Inbox(user: user, rows: rows, feed: feed, mark: mark, mentionKeys: keys, hasDecisions: hasDecisions))
       }
     }
   }
@@ -41,11 +52,15 @@ struct Inbox {
   let user: UserID
   let rows: InboxView
   let feed: Feed
-  let readMark: Int64
+  var mark = ReadMark()
+  /// The names by which the user can be mentioned, each with the time until which it meant the user.
+  var mentionKeys: [String: Int64] = [:]
   let hasDecisions: Bool
 
   /// The most follows of a private account that count in a half day, because each needs look-ups.
   private static let maximumRequests = 500
+  /// How many of a group's newest shares are checked for private accounts. Older ones are checked before they are named.
+  private static let checkedShares = 100
 
   private var view: TimelineView { feed.view }
   private var viewer: Viewer { feed.viewer }
@@ -60,12 +75,13 @@ struct Inbox {
   typealias Sum = InboxView.Sum
 
   func page(limit: Int, before: EventID) throws(DatabaseError) -> Page<Notice, EventID> {
-    let ends = try view.mentionKeys(of: user).mapValues { $0 == .max ? .afterAll : EventID(atLeast: $0) }
+    let ends = mentionKeys.mapValues { $0 == .max ? .afterAll : EventID(atLeast: $0) }
     let keys = ends.keys.sorted()
-    let lists = 1 + keys.count + (hasDecisions ? 1 : 0)
+    let lists = 2 + keys.count + (hasDecisions ? 1 : 0)
     let list = Merge<Entry>(lists: lists, count: limit + 5) { list, last, count throws(DatabaseError) in
       let before = last?.notice.newest ?? before
       if list == 0 { return try reactions(before: before, count: count) }
+      if list == keys.count + 1 { return try view.acceptances(of: user, before: before, count: count).map(Entry.init) }
       if list > keys.count { return try view.sanctionNotices(of: user, before: before, count: count).map(Entry.init) }
       return try rows.mentions(keys[list - 1], before: min(before, ends[keys[list - 1]] ?? before), count: count).map(Entry.init)
     }
@@ -90,15 +106,22 @@ struct Inbox {
     for case let post? in try feed.show(Array(posts.values), counting: Set(notices.compactMap(\.comment))) { shown[post.post] = post }
     let quoted = mentions.compactMap { notice in notice.post.flatMap { shown[$0] }.map { ($0, notice.newest) } }
     let mentioning = try naming(quoted, keys: keys)
+    let sanctioned = try feed.ownPosts(notices.filter { $0.terms != nil }.compactMap { $0.post.flatMap { posts[$0] } })
+    let accepting = try feed.stillAccepting(among: notices.filter { $0.kind == .followAccepted }.flatMap(\.names))
     return notices.map { notice -> Notice? in
       var notice = notice
-      guard let id = notice.post, notice.terms == nil else { return notice }
+      if notice.terms != nil || notice.kind == .followAccepted {
+        notice.isUnread = mark.isUnread(notice.newest, stamp: notice.stamp)
+        notice.quoted = notice.post.flatMap { sanctioned[$0] }
+        return accepting.isSuperset(of: notice.names) ? notice : nil
+      }
+      guard let id = notice.post else { return notice }
       if notice.kind == .mention {
         // The time in an id may be ahead of the event's stamp.
         let written: Int64? = notice.newest == id.id ? posts[id]?.stamp : posts[id]?.edited
         let mention = Reaction(id.author, to: .user(user), at: min(notice.newest.milliseconds, written ?? .max))
         guard id.author != user, viewer.heeds(mention) else { return nil }
-        notice.stamp = mention.stamp
+        notice.isUnread = mark.isUnread(notice.newest, stamp: mention.stamp)
       }
       if posts[id] != nil {
         if shown[id] == nil, flaw("a hidden or private post notifies") { return notice }
@@ -154,28 +177,32 @@ struct Inbox {
   private func notices(_ groups: [(key: Group, value: Sum)]) throws(DatabaseError) -> [Notice] {
     var open = groups.filter { !hasRequests($0.key) }
     var depth = 4
-    let barred = try barredReactions(in: groups)
+    var barred = try barredReactions(in: groups)
     func heeds(_ told: InboxView.Told, _ group: Group) -> Bool {
       viewer.heeds(told.reaction) && (barred.isEmpty || !barred.contains(told, in: group))
     }
     var notices = try requestNotices(groups.map(\.key).filter(hasRequests), where: heeds)
     // Someone may have reacted many times, or be hidden. So read deeper until three people are found.
     while !open.isEmpty {
-      let lists = try rows.newest(in: open.map(\.key), count: depth)
+      let keys = open.map(\.key)
+      let lists = try rows.newest(in: keys, count: depth).map { Array($0.sorted { $0.id > $1.id }.prefix(depth)) }
+      let candidates = zip(lists, try lateReactions(in: keys)).map { $0 + $1 }
+      if depth > Self.checkedShares { try barPrivateShares(in: keys, lists, &barred) }
+      let unreadIDs = try unread(in: keys, candidates)
       var large: [(group: Group, notice: Notice)] = []
       var deeper: [(key: Group, value: Sum)] = []
-      for (entry, all) in zip(open, lists) {
+      for (place, entry) in open.enumerated() {
         let (group, sum) = entry
-        let list = all.sorted { $0.id > $1.id }.prefix(depth)
+        let list = lists[place]
         var met: Set<UserID> = []
         let heeded = list.filter { heeds($0, group) }
         let people = heeded.filter { met.insert($0.reaction.user).inserted }
         for told in list where viewer.hides(told.reaction.user) { met.insert(told.reaction.user) }
         let isWhole = list.count < depth || met.count == Int(sum.people)
         let isLarge = people.count >= 3 && Int(sum.people) > 2 * viewer.estranged.count
-        let stamp = heeded.reduce(0) { max($0, $1.reaction.stamp) }
+        let isUnread = candidates[place].contains { unreadIDs.contains($0.id) && heeds($0, group) }
         // Reactions from fast clocks stand before those that came later.
-        let mayHideUnread = stamp <= readMark && list.count == depth && list.allSatisfy { $0.id.milliseconds > readMark }
+        let mayHideUnread = !isUnread && list.count == depth && list.allSatisfy { $0.id.milliseconds > mark.time }
         guard isWhole || isLarge, !mayHideUnread else {
           deeper.append(entry)
           continue
@@ -184,7 +211,7 @@ struct Inbox {
         var notice = Notice(
           kind: group.kind, post: group.post, people: isWhole ? Int64(people.count) : sum.people,
           names: people.prefix(3).map { $0.reaction.user }, newest: last.id)
-        notice.stamp = stamp
+        notice.isUnread = isUnread
         if isWhole { notices.append(notice) } else { large.append((group, notice)) }
       }
       // A small group was read whole. In a large one, each hidden person is looked up.
@@ -209,6 +236,7 @@ struct Inbox {
       all.sorted { $0.id > $1.id }.prefix(Self.maximumRequests).filter { heeds($0, group) }
     }
     let ties = try view.ties(for: lists.joined().map(\.reaction))
+    let unreadIDs = try unread(in: groups, lists)
     var notices: [Notice] = []
     for list in lists {
       let waiting = list.filter { ties.isStillRequest($0.reaction) }
@@ -217,8 +245,9 @@ struct Inbox {
         guard let newest = follows.first else { continue }
         var met: Set<UserID> = []
         let people = follows.map(\.reaction.user).filter { met.insert($0).inserted }
-        var notice = Notice(kind: kind, post: nil, people: Int64(people.count), names: Array(people.prefix(3)), newest: newest.id)
-        notice.stamp = follows.reduce(0) { max($0, $1.reaction.stamp) }
+        var notice = Notice(
+          kind: kind, post: nil, people: Int64(people.count), names: Array(people.prefix(3)), newest: newest.id)
+        notice.isUnread = follows.contains { unreadIDs.contains($0.id) }
         notices.append(notice)
       }
     }
@@ -238,7 +267,27 @@ struct Inbox {
       feed.cleared?.note(.comments(post, newest), isClear: comments.isEmpty)
       if !comments.isEmpty { ids[.post(post), default: []].formUnion(comments) }
     }
-    return BarredReactions(ids: ids)
+    if !viewer.isLocked, groups.contains(where: { $0.key.kind == .follow }) {
+      for follower in try view.removedFollowers(of: user) {
+        ids[.user(user), default: []].insert(PostID(author: follower, id: TimelineView.idOfBonds))
+      }
+    }
+    var barred = BarredReactions(ids: ids)
+    let shared = groups.map(\.key).filter { $0.kind == .share }
+    if !shared.isEmpty { try barPrivateShares(in: shared, rows.newest(in: shared, count: Self.checkedShares), &barred) }
+    return barred
+  }
+
+  /// Adds the shares of private accounts that the user may not read.
+  func barPrivateShares(in groups: [Group], _ lists: [[InboxView.Told]], _ barred: inout BarredReactions)
+    throws(DatabaseError)
+  {
+    let shares = zip(groups, lists).filter { $0.0.kind == .share }.flatMap { $0.1 }
+    if shares.isEmpty { return }
+    let closed = try feed.closed(among: shares.map(\.reaction.user))
+    for share in shares where closed.contains(share.reaction.user) {
+      barred.ids[share.reaction.target, default: []].insert(PostID(author: share.reaction.user, id: share.id))
+    }
   }
 }
 

@@ -145,7 +145,7 @@ extension Feed {
 
   /// Those whose stored follow of a user is not in force, unless they are suspended.
   private func barredFollowers(of user: UserID, _ blocks: Relations) throws(DatabaseError) -> Set<UserID> {
-    let stored = try view.follows(of: user, by: blocks.estranged[user] ?? [])
+    let stored = try view.follows(of: user, by: blocks.counterparts(of: user))
     let barred = stored.filter { !blocks.isInForce(follow: $0) }.map(\.user)
     return Set(barred).subtracting(try view.absences(among: barred).keys)
   }
@@ -153,7 +153,7 @@ extension Feed {
   fileprivate func fans(of target: Bond.Target, limit: Int, before: EventID?) throws(DatabaseError) -> Page<
     UserID, EventID
   > {
-    let blocks = try view.blocks(around: [target.user])
+    let blocks = try target.post == nil ? view.followBarriers(around: target.user) : view.blocks(around: [target.user])
     let list = Merge<Fan>(count: limit + 5) { _, last, count throws(DatabaseError) in
       try view.fans(of: target, before: last?.id ?? before ?? .afterAll, count: count)
     }
@@ -176,7 +176,7 @@ extension Feed {
     let locked = try view.locked(among: follows.map(\.recipient) + [user])
     try addViewersBonds(to: &profile, isLocked: locked.contains(user))
     guard access == .whole else { return profile }
-    let blocks = try view.blocks(around: [user])
+    let blocks = try view.followBarriers(around: user)
     let counts = try view.counts(of: user)
     let followed = try granted(follows.filter { blocks.isInForce(follow: $0) }, locked: locked)
     profile.isLocked = locked.contains(user)
@@ -195,8 +195,9 @@ extension Feed {
     let user = profile.person.user
     profile.bonds = Set([Bond.Kind.mute, .block].filter { viewer.relations.holds(own, $0, user) })
     guard let follow = try view.follows(of: user, by: [own]).first, viewer.relations.counts(follow) else { return }
+    let ties = try view.ties(for: [follow])
+    if ties.isRemoved(follow) { return }
     if isLocked {
-      let ties = try view.ties(for: [follow])
       profile.isRequested = ties.isRequest(follow)
       guard ties.isAcceptedFollower(own, of: user) else { return }
     }

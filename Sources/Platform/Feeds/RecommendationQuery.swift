@@ -184,6 +184,6 @@ private struct RecommendationQuery {
     if follow.recipient == user, feed.viewer.relations.holds(user, .lock, user) {
       return ties.isAcceptedFollower(follow.user, of: user)
     }
-    return ties.counts(Reaction(follow.user, to: target, at: state.stamp))
+    return ties.isInForce(follow: Reaction(follow.user, to: target, at: state.stamp))
   }
 }

@@ -33,7 +33,8 @@ extension Feed {
     if all.count == Self.maximumFollowed, !viewer.estranged.isEmpty {
       all = try view.bonds(of: [user], .follow, limit: Self.maximumFollowed + viewer.estranged.count)
     }
-    return all.filter { viewer.heeds($0) }.prefix(Self.maximumFollowed).map(\.recipient)
+    return all.filter { viewer.heeds($0) && !viewer.relations.isRemoved($0) }.prefix(Self.maximumFollowed).map(
+      \.recipient)
   }
 
   /// Posts and shares of these people. Each post stands once on all pages, at its newest position.

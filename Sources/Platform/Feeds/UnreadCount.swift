@@ -12,19 +12,25 @@ public struct UnreadCount: Sendable, Equatable {
 }
 
 extension FeedReader {
-  /// Counts on the inbox's own first page, so the two cannot differ.
+  /// Counts on the inbox's own pages, so the two cannot differ.
   public func unread(of user: UserID) throws(DatabaseError) -> UnreadCount {
-    let (mark, _) = try results.view { view throws(DatabaseError) in try view.inboxState(of: user) }
-    var unread = UnreadCount()
-    // A short page is enough for most users. The long one has room for read entries whose ids are from fast clocks.
-    for limit in [10, UnreadCount.maximum + 20] {
-      let page = try notifications(of: user, limit: limit)
-      let count = page.items.count(where: \.isUnread)
-      let reachesMark = page.next.map { $0.milliseconds <= mark } ?? true
-      unread.count = min(count, UnreadCount.maximum)
-      unread.hasMore = count > UnreadCount.maximum || !reachesMark
-      if reachesMark { break }
+    let unread = try readInbox(of: user) { inbox throws(DatabaseError) -> UnreadCount in
+      var unread = UnreadCount()
+      // A short page is enough for most users. The long one has room for the read entries above late ones.
+      for limit in [10, Page<Notice, EventID>.maximumCount] {
+        let page = try inbox.page(limit: limit, before: .afterAll)
+        let count = page.items.count(where: \.isUnread)
+        unread.count = min(count, UnreadCount.maximum)
+        unread.hasMore = count > UnreadCount.maximum
+        guard let next = page.next else { break }
+        if next.milliseconds > inbox.mark.time {
+          unread.hasMore = true
+        } else if inbox.mark.late.keys.allSatisfy({ $0 >= next }) {
+          break
+        }
+      }
+      return unread
     }
-    return unread
+    return unread ?? UnreadCount()
   }
 }

@@ -72,7 +72,9 @@ extension Question {
       let page = try reader.requests(to: user, limit: limit, before: before)
       try out.users("requests", page.items)
       out.json.member("next", page.next?.description)
-    case .following(let user): try out.users("following", reader.followed(by: user))
+    case .following(let user):
+      try out.users("following", reader.followed(by: user))
+      out.json.member("requested", try reader.requested(by: user))
     case .mutes(let user): try out.users("mutes", reader.targets(of: user, .mute))
     case .blocks(let user): try out.users("blocks", reader.targets(of: user, .block))
     case .notifications(let user, let before):

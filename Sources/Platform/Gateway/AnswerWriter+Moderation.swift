@@ -75,6 +75,7 @@ extension AnswerWriter {
     json.member("post_id", id.description)
     json.member("taken_down", subject.isTakenDown)
     json.member("text", subject.post?.text)
+    if subject.isPrivate { json.member("private", true) }
     if let about = subject.post?.about { json.member("about", about.description) }
     if let edited = subject.post?.edited { json.member("edited", edited) }
     if let attachments = subject.post?.attachments {

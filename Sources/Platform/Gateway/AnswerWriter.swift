@@ -108,6 +108,7 @@ struct AnswerWriter {
     }
     if post.isPrivate { json.member("private", true) }
     if post.repliers != .everybody { json.member("repliers", post.repliers.rawValue) }
+    if !post.mayReply { json.member("can_reply", false) }
     if post.isThreadMuted { json.member("thread_muted", true) }
     if let marks = post.marks {
       json.member("liked", marks.isLiked)
@@ -141,6 +142,7 @@ struct AnswerWriter {
     json.list(found.people) { json, person in
       json.open("{")
       Self.write(person, [.name, .handle, .picture], to: &json)
+      if person.isLocked { json.member("locked", true) }
       json.close("}")
     }
   }

@@ -31,6 +31,7 @@ struct EventCheck {
       return .failure(.forbidden("user_id", to: caller))
     }
     if let ruling = event.ruling, let refusal = refusal(of: ruling, bytes) { return .failure(refusal) }
+    do throws(EventError) { try event.requireValidOptions(in: bytes) } catch { return .failure(Refusal(error)) }
     if let refusal = limits.refusal(of: event) { return .failure(refusal) }
     if let field = PrivacyMark.field(in: bytes, of: event.type) {
       return .failure(.invalid(field, "says that this is not public, but it would be published at once. For a private account, send “lock”"))

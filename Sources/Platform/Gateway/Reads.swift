@@ -10,7 +10,7 @@ struct Read: Sendable {
   var question: @Sendable (Parameters) throws(Refusal) -> Question
 
   static let all: [Read] = [
-    Read(path: "/v1/search", parameters: ["q", "as", "limit", "before", "after"]) { request throws(Refusal) in
+    Read(path: "/v1/search", parameters: ["q", "as", "moderate", "limit", "before", "after"]) { request throws(Refusal) in
       .search(
         request.request.query("q") ?? "", before: try request.before { SearchPosition($0) }, viewer: try request.viewer())
     },
@@ -26,13 +26,13 @@ struct Read: Sendable {
     Read(path: "/v1/posts/{post}/thread", parameters: ["as", "moderate", "limit", "before", "after"]) { request throws(Refusal) in
       .thread(request.post, before: try request.before { EventID($0) }, viewer: try request.viewer())
     },
-    Read(path: "/v1/posts/{post}/likes", parameters: ["as", "limit", "before", "after"]) { request throws(Refusal) in
+    Read(path: "/v1/posts/{post}/likes", parameters: ["as", "moderate", "limit", "before", "after"]) { request throws(Refusal) in
       .likes(request.post, before: try request.before { EventID($0) }, viewer: try request.viewer())
     },
     Read(path: "/v1/posts/{post}/views", parameters: ["as", "after"]) { request throws(Refusal) in
       .views(request.post, viewer: try request.viewer())
     },
-    Read(path: "/v1/people", parameters: ["q", "as", "limit", "after"]) { request throws(Refusal) in
+    Read(path: "/v1/people", parameters: ["q", "as", "moderate", "limit", "after"]) { request throws(Refusal) in
       .people(try request.text(request.request.query("q"), "q"), viewer: try request.viewer())
     },
     Read(path: "/v1/handles/{handle}", parameters: ["as", "moderate", "after"]) { request throws(Refusal) in
@@ -54,7 +54,7 @@ struct Read: Sendable {
     Read(path: "/v1/users/{user}/posts", parameters: ["as", "moderate", "limit", "before", "after"]) { request throws(Refusal) in
       .posts(try request.user(), before: try request.before { EventID($0) }, viewer: try request.viewer())
     },
-    Read(path: "/v1/users/{user}/followers", parameters: ["as", "limit", "before", "after"]) { request throws(Refusal) in
+    Read(path: "/v1/users/{user}/followers", parameters: ["as", "moderate", "limit", "before", "after"]) { request throws(Refusal) in
       .followers(try request.user(), before: try request.before { EventID($0) }, viewer: try request.viewer())
     },
     Read(path: "/v1/users/{user}/mutes", parameters: ["after"]) { request throws(Refusal) in .mutes(try request.user()) },

@@ -45,6 +45,10 @@ struct Refusal: Error, Equatable {
     case .privateShare: self.init(403, "private", "nothing in a private account's thread can be shared", field: "post_id")
     case .repliesLimited: self.init(403, "replies_limited", "the thread's author has limited who may reply", field: "post_id")
     case .notFirstPost: self.init(400, "invalid", "must be the first post of its thread, which /thread has at the start of “above”", field: "post_id")
+    case .noRequest: self.init(409, "no_request", "this user has not asked to follow, or the request was withdrawn or declined", field: "target_id")
+    case .unknownRequest: self = .notReady("the follow request cannot be looked up now; send this again later")
+    case .longerSuspension:
+      self.init(409, "already_suspended", "a longer suspension is in force; to shorten it, send “unsuspend” first", field: "until")
     case .postDeleted: self.init(403, "post_deleted", "this post was deleted", field: "post_id")
     case .handleTaken: self.init(409, "handle_taken", "another user has this handle; choose another one", field: "handle")
     case .suspended: self.init(403, "suspended", "this account is suspended", field: "user_id")
@@ -65,6 +69,15 @@ struct Refusal: Error, Equatable {
 
   static let notAModerator = Refusal(403, "forbidden", "this needs the token of a moderator or a server")
   static let formerModerator = Refusal(403, "forbidden", "this moderator's account is suspended or deleted")
+
+  static func superseded(now: Int64) -> Refusal {
+    var refusal = Refusal(
+      409, "superseded",
+      "the id is older than the action that this event would undo. Check the clock; if the user still wants it, send it with a new id",
+      field: "id")
+    refusal.time = now
+    return refusal
+  }
 
   /// The client can send the same request again later.
   static func busy(_ message: String) -> Refusal {

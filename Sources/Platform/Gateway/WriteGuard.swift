@@ -43,12 +43,10 @@ struct WriteGuard: Sendable {
     }
 
     fileprivate func mayStop(_ event: Event) -> Bool {
-      if event.type == .restore { return true }
+      // These need the stored stamps. Likes are too frequent for that, and grant or revoke nothing.
+      if event.isLastWriterWins, event.type != .like { return true }
       if event.needsGoodStanding, keys.mayContain(.sanctioned(event.initiator)) { return true }
-      if event.type == .edit || event.type == .hide || event.type == .comment && keys.mayContain(.blocked(event.user)) {
-        return true
-      }
-      if event.type == .limitReplies || event.type == .muteThread { return true }
+      if event.type == .comment, keys.mayContain(.blocked(event.user)) { return true }
       guard let post = Reaction(event, at: 0)?.post else { return false }
       if !isComplete { return true }
       // Any post may be a reply in a restricted thread.
@@ -101,7 +99,7 @@ struct WriteGuard: Sendable {
     return suspects
   }
 
-  /// Each event of the request counts for those after it.
+  /// Refuses what the rules forbid, and orders the rest. Each event of the request counts for those after it.
   func refuse(_ suspects: [Event], in batch: inout Batch, given stored: WriteFacts) {
     var facts = stored
     for event in suspects {
@@ -112,12 +110,39 @@ struct WriteGuard: Sendable {
     }
     let ids = Set(suspects.map(\.id))
     let now = batch.timestamp
-    batch.refuse { [caller = batch.caller] event in
-      if ids.contains(event.id), let objection = facts.objection(to: event) { return Refusal(objection) }
-      if let refusal = facts.handles.refusal(of: event, from: caller, now: now) { return refusal }
-      facts.learn(event, arrival: now)
-      facts.handles.learn(event, arrival: now)
-      return nil
+    for number in batch.entries.indices {
+      guard case .success(let accepted) = batch.entries[number].result else { continue }
+      var event = accepted.event
+      do throws(Refusal) {
+        let isSuspect = ids.contains(event.id)
+        if isSuspect, let objection = facts.objection(to: event) { throw Refusal(objection) }
+        if let refusal = facts.handles.refusal(of: event, from: batch.caller, now: now) { throw refusal }
+        switch isSuspect ? facts.placement(of: event, now: now) : .unchanged {
+        case .unchanged: break
+        case .superseded: throw Refusal.superseded(now: now)
+        case .stamped(let stamp): event = try batch.assign(stamp, to: number, route: accepted.route)
+        }
+        facts.learn(event, arrival: now)
+        facts.handles.learn(event, arrival: now)
+      } catch {
+        batch.refuse(number, with: error)
+      }
     }
+  }
+}
+
+extension Batch {
+  /// Writes a stamp into an accepted event. Throws if consumers could not parse the result.
+  fileprivate mutating func assign(_ stamp: Int64, to number: Int, route: Route) throws(Refusal) -> Event {
+    var record = value(of: number)
+    // A request that has waited for a handle is judged a second time.
+    if case .success(let accepted) = entries[number].result, accepted.event.gatewayStamp != nil {
+      record = Array(record[..<(record.lastIndex(of: UInt8(ascii: ",")) ?? 0)]) + [UInt8(ascii: "}")]
+    }
+    record = Event.value(record, withStamp: stamp)
+    let event: Event
+    do throws(EventError) { event = try Event(json: record) } catch { throw Refusal(error) }
+    replace(number, with: EventCheck.Accepted(event: event, route: route, value: record))
+    return event
   }
 }

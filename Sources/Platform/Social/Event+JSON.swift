@@ -41,6 +41,27 @@ extension Event {
     }
     isImported = type.topic == .userActions && members.isLiteral(.imported, "true")
     if isImported, type == .post || type == .comment { appID = members.name(.appID) }
+    keepsFollowers = type == .lock && !isImported && members.isLiteral(.keepFollowers, "true")
+    gatewayStamp = members.time(.gatewayStamp)
+  }
+
+  /// Throws if the value from which a client's event was parsed has a reserved field, or an option without effect.
+  package func requireValidOptions(in value: UnsafeBufferPointer<UInt8>) throws(EventError) {
+    if gatewayStamp != nil {
+      throw .invalid(field: "gateway_stamp", problem: "only the gateway writes this field; leave it out")
+    }
+    guard type == .lock, !keepsFollowers else { return }
+    let members = try EventMembers(value)
+    let isOff = members.isLiteral(.keepFollowers, "false") || members.isLiteral(.keepFollowers, "null")
+    guard isOff || members.isMissing(.keepFollowers) else {
+      throw .invalid(field: "keep_followers", problem: "must be true or false, and an imported lock cannot have it")
+    }
+  }
+
+  /// Adds `gateway_stamp` as the last field of a valid value.
+  package static func value(_ value: [UInt8], withStamp stamp: Int64) -> [UInt8] {
+    guard let brace = value.lastIndex(of: UInt8(ascii: "}")) else { return value }
+    return Array(value[..<brace]) + Array(",\"\(EventField.gatewayStamp.rawValue)\":\(stamp)}".utf8)
   }
 
   /// Adds an id as the first field of a value that was parsed with `withoutID`.

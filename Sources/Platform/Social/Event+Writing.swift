@@ -2,7 +2,10 @@ import JSON
 
 extension Event {
   /// The event as a record's value.
-  public var json: [UInt8] { type == .lock ? LockRecord.value(of: self) : clientJSON }
+  public var json: [UInt8] {
+    let value = type == .lock ? LockRecord.value(of: self) : clientJSON
+    return gatewayStamp.map { Self.value(value, withStamp: $0) } ?? value
+  }
 
   /// The event as clients send and get it.
   public var clientJSON: [UInt8] {
@@ -40,6 +43,7 @@ extension Event {
       body.name("attachments")
       body.splice(attachments)
     }
+    if keepsFollowers { body.member(.keepFollowers, true) }
     if isImported { body.member(.imported, true) }
     if let appID { body.member(.appID, appID) }
     body.close("}")

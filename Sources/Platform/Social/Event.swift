@@ -14,6 +14,10 @@ public struct Event: Sendable, Equatable {
   public var appID: String?
   /// A report's copy of the post or profile. See `Evidence`.
   package var evidence: [UInt8]?
+  /// Whether a `lock` of a public account accepts its current followers.
+  public var keepsFollowers = false
+  /// The logical timestamp that a gateway has assigned, because the clocks would have put the event out of order.
+  package var gatewayStamp: Int64?
 
   public enum Action: Sendable, Equatable {
     case post(text: String)
@@ -37,7 +41,7 @@ public struct Event: Sendable, Equatable {
     case lock
     case unlock
     case acceptFollower(UserID)
-    /// Ends an acceptance, or declines a request.
+    /// Ends a follow, or declines a request.
     case removeFollower(UserID)
     /// Says who may reply in the thread of the user's own post from now on.
     case limitReplies(PostID, Repliers)
@@ -151,6 +155,7 @@ public struct Event: Sendable, Equatable {
   ///
   /// An event that takes access away counts from its arrival, so it holds whatever time its id has.
   public func stamp(arrival: Int64) -> Int64 {
+    if let gatewayStamp { return gatewayStamp }
     if case .rule(let ruling) = action { return min(id.milliseconds, arrival, ruling.suspendedAt ?? .max) }
     var takesAccess = type == .lock || type == .removeFollower
     if flaw("an old id undoes a lock or a removal") { takesAccess = false }

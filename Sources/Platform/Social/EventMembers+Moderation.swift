@@ -23,7 +23,7 @@ extension EventMembers {
   }
 
   /// Nil unless the value is a time that an id can have.
-  private func time(_ field: EventField) -> Int64? {
+  func time(_ field: EventField) -> Int64? {
     guard let digits = json(field), let time = Int64(String(decoding: digits, as: UTF8.self)) else { return nil }
     return (0..<1 << 48).contains(time) ? time : nil
   }

@@ -42,4 +42,6 @@ public enum EventField: String, CaseIterable, Sendable {
   case reporterID = "reporter_id"
   case suspendedAt = "suspended_at"
   case evidence = "gateway_evidence"
+  case gatewayStamp = "gateway_stamp"
+  case keepFollowers = "keep_followers"
 }

@@ -13,6 +13,7 @@ enum LockRecord {
       ("id", event.id.description.json), ("type", "suspend"), ("means", "lock"), ("target_id", event.user.json),
       ("user_id", moderator.json), ("reason", reason.json),
     ]
+    if event.keepsFollowers { members.append((EventField.keepFollowers.rawValue, true.json)) }
     if event.isImported { members.append(("imported", true.json)) }
     return Array(JSON.object(members).text().utf8)
   }

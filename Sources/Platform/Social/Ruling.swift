@@ -65,7 +65,7 @@ public struct Ruling: Sendable, Equatable {
   /// Whether a program has made it, and no moderator.
   public var isAutomatic: Bool { moderator == Self.importer || moderator == Self.timekeeper }
 
-  /// The sanctions that it imposes or lifts. A moderator can end an import's suspension, but not the other way round.
+  /// The sanctions that it imposes or lifts. A moderator can end an import's suspension, but an expiry cannot.
   public var sanctions: [Sanction] {
     if type == .dismiss { return [] }
     let ofModerators = Sanction(target, by: .moderators)
@@ -73,7 +73,7 @@ public struct Ruling: Sendable, Equatable {
     if flaw("an import ends a moderator's suspension") { return [ofModerators] }
     let ofImports = Sanction(target, by: .imports)
     if moderator == Self.importer { return [ofImports] }
-    return kind == .impose ? [ofModerators] : [ofModerators, ofImports]
+    return kind == .impose || moderator == Self.timekeeper ? [ofModerators] : [ofModerators, ofImports]
   }
 }
 

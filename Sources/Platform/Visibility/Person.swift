@@ -5,6 +5,7 @@ public struct Person: Sendable, Equatable {
   public var user: UserID
   public var parts: [ProfileField: String] = [:]
   public var isSuspended = false
+  public var isLocked = false
 
   public init(user: UserID) { self.user = user }
 }
@@ -13,9 +14,11 @@ public struct Person: Sendable, Equatable {
 public struct VisiblePerson: Sendable, Equatable {
   public let user: UserID
   public let parts: [ProfileField: String]
+  public let isLocked: Bool
 
   init(_ person: Person) {
     user = person.user
     parts = person.parts
+    isLocked = person.isLocked
   }
 }

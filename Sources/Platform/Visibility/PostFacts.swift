@@ -70,6 +70,8 @@ public struct VisiblePost: Sendable, Equatable {
   public internal(set) var isThreadMuted = false
   /// Whether the viewer has begun its thread.
   public internal(set) var isInOwnThread = false
+  /// False if the thread's limit on replies excludes the viewer.
+  public var mayReply = true
   public var likes: Int64 = 0
   public var comments: Int64 = 0
   /// The number of people who shared it.

@@ -33,6 +33,11 @@ public struct Reaction: Hashable, Sendable {
   public var blocks: [Bond] { [Bond(recipient, .block, .user(user)), Bond(user, .block, .user(recipient))] }
 }
 
+extension Event {
+  /// Whether its id is older than network latency explains, so that the results also store its arrival time.
+  package func isLate(arrival: Int64) -> Bool { arrival - id.milliseconds >= 500 }
+}
+
 /// Who may reply in a thread, and since when.
 public struct ReplyLimit: Sendable, Equatable {
   public var repliers: Repliers
@@ -45,9 +50,14 @@ public struct ReplyLimit: Sendable, Equatable {
 }
 
 extension Bond {
+  /// A guest's follow of an owner, and the owner's answer to it.
+  package static func sides(ofFollow guest: UserID, _ owner: UserID) -> [Bond] {
+    [Bond(owner, .acceptance, .user(guest)), Bond(guest, .follow, .user(owner))]
+  }
+
   /// The bonds that decide whether a guest may read an owner's threads, and reply in them.
   public static func ties(of owner: UserID, with guest: UserID) -> [Bond] {
-    [Bond(owner, .acceptance, .user(guest)), Bond(guest, .follow, .user(owner)), Bond(owner, .follow, .user(guest))]
+    sides(ofFollow: guest, owner) + sides(ofFollow: owner, guest)
   }
 }
 
@@ -57,6 +67,26 @@ public struct Relations: Sendable, Equatable {
   public struct State: Sendable, Equatable {
     public var stamp: Int64
     public var holds: Bool
+    /// When a late follow or an imported lock reached the log.
+    package var arrival: Int64?
+    /// For a lock with `keep_followers`: the follows up to this time count as accepted.
+    package var keptUntil: Int64?
+    /// When a timed suspension expires.
+    package var expiry: Int64?
+
+    /// The time from which it affects other users. A client cannot backdate it.
+    var effectiveTime: Int64 { max(stamp, arrival ?? .min) }
+
+    /// The state in which an event leaves its bond or its sanction.
+    package init(after event: Event, arrival: Int64) {
+      stamp = event.stamp(arrival: arrival)
+      holds = event.type.traits.bond?.begins ?? (event.ruling?.kind == .impose)
+      if event.type == .follow && event.isLate(arrival: arrival) || event.type == .lock && event.isImported {
+        self.arrival = arrival
+      }
+      keptUntil = event.keepsFollowers ? stamp : nil
+      expiry = event.ruling?.until
+    }
 
     public init(stamp: Int64, holds: Bool) {
       self.stamp = stamp
@@ -94,9 +124,14 @@ public struct Relations: Sendable, Equatable {
     if state.stamp >= sanctions[sanction]?.stamp ?? .min { sanctions[sanction] = state }
   }
 
-  /// A late change does nothing.
+  /// A late change does nothing. A repeated lock neither accepts the waiting requests nor drops kept followers.
   public mutating func learn(lockOf user: UserID, _ state: State) {
-    if state.stamp >= locks[user]?.stamp ?? .min { locks[user] = state }
+    guard state.stamp >= locks[user]?.stamp ?? .min else { return }
+    if state.holds, locks[user]?.holds == true {
+      locks[user]?.stamp = state.stamp
+    } else {
+      locks[user] = state
+    }
   }
 
   /// A late change does nothing.
@@ -112,7 +147,7 @@ public struct Relations: Sendable, Equatable {
   public mutating func learn(_ bond: Bond, _ state: State) {
     if !state.holds { noteEnd(of: bond, at: state.stamp) }
     if let old = bonds[bond] {
-      guard state.stamp >= old.stamp, state != old else { return }
+      guard state.stamp > old.stamp || state.stamp == old.stamp && state.holds != old.holds else { return }
       if bond.kind == .block, old.holds {
         addFormerBlock(bond, since: old.stamp, until: state.stamp + (state.holds ? 1 : 0))
       }
@@ -142,6 +177,11 @@ public struct Relations: Sendable, Equatable {
 
   /// When the post or its author's account was deleted.
   public func deletion(of post: PostID) -> Int64? { deletions[.post(post)] ?? deletions[.user(post.author)] }
+
+  /// The other users in the bonds, all of which must be by this user or about this user.
+  package func counterparts(of user: UserID) -> Set<UserID> {
+    Set(bonds.keys.map { $0.user == user ? $0.target.user : $0.user })
+  }
 
   /// For each user, the authors of the replies that the user has hidden.
   public var hiddenAuthors: [UserID: Set<UserID>] {

@@ -8,8 +8,13 @@ public struct Threads: Sendable, Equatable {
   public var shortcuts: [PostID: PostID] = [:]
   /// Posts that are known to begin a thread, also deleted ones.
   public var tops: Set<PostID> = []
+  /// For deleted first posts, whether their account was private at the deletion.
+  package var wasPrivateAtDeletion: [PostID: Bool] = [:]
 
   public init() {}
+
+  /// Whether the thread of a first post stays private after an `unlock`.
+  package func staysPrivate(_ top: PostID) -> Bool { wasPrivateAtDeletion[top] == true }
 
   /// The highest known post above this one, or else itself.
   public func top(of post: PostID) -> PostID {

@@ -13,6 +13,8 @@ public struct Viewer: Sendable, Equatable {
   var hosts: Set<UserID> = []
   /// Nil unless the user reads as a moderator.
   public var sight: Moderator.Sight?
+  /// For a moderator, the private posts whose takedowns can be appealed.
+  package var appealable: Set<PostID> = []
 
   public init(_ user: UserID? = nil, _ relations: Relations = Relations()) {
     self.user = user
@@ -24,12 +26,13 @@ public struct Viewer: Sendable, Equatable {
   public mutating func learn(_ event: Event, arrival: Int64) {
     guard let user else { return }
     if event.type == .accountDeleted {
-      for kind in [Bond.Kind.block, .acceptance] where relations.holds(event.user, kind, user) {
-        relations.learn(Bond(event.user, kind, .user(user)), Relations.State(stamp: arrival, holds: false))
+      relations.bonds[Bond(event.user, .acceptance, .user(user))] = nil
+      if relations.holds(event.user, .block, user) {
+        relations.learn(Bond(event.user, .block, .user(user)), Relations.State(stamp: arrival, holds: false))
       }
     }
-    guard let (bond, begins) = Bond.of(event), Self.concerns(bond, user) else { return }
-    relations.learn(bond, Relations.State(stamp: event.stamp(arrival: arrival), holds: begins))
+    guard let bond = Bond.of(event)?.bond, Self.concerns(bond, user) else { return }
+    relations.learn(bond, Relations.State(after: event, arrival: arrival))
     if bond.kind == .block || bond.kind == .mute { estranged.insert(bond.user == user ? bond.target.user : bond.user) }
   }
 

@@ -15,21 +15,22 @@ extension Relations {
       learn(limitOf: post, ReplyLimit(repliers, stamp: stamp))
     }
     guard let (bond, begins) = Bond.of(event) else { return }
-    let state = State(stamp: stamp, holds: begins)
+    var state = State(stamp: stamp, holds: begins)
+    state.keptUntil = event.keepsFollowers ? stamp : nil
+    learn(bondOrLock: bond, state)
+  }
+
+  mutating func learn(bondOrLock bond: Bond, _ state: State) {
     if bond.kind == .lock { learn(lockOf: bond.user, state) } else { learn(bond, state) }
   }
 }
 
 extension WriteFacts {
   /// Takes what more recent facts say about the owner of an event's thread.
-  mutating func adoptAudience(_ recent: Relations, for event: Event) {
+  mutating func adoptAudience(_ recent: WriteFacts, for event: Event) {
     // Without the stored ties, a recent limit would refuse those whom it allows.
     guard let top = event.about.map(relations.threads.top), relations.locks[top.author] != nil else { return }
-    if let lock = recent.locks[top.author] { relations.learn(lockOf: top.author, lock) }
-    if let limit = recent.limits[top] { relations.learn(limitOf: top, limit) }
-    for bond in Bond.ties(of: top.author, with: event.user) {
-      if let end = recent.unfollows[bond] { relations.learn(bond, Relations.State(stamp: end, holds: false)) }
-      if let state = recent.bonds[bond] { relations.learn(bond, state) }
-    }
+    if let limit = recent.relations.limits[top] { relations.learn(limitOf: top, limit) }
+    replay(Bond.ties(of: top.author, with: event.user) + [Bond(top.author, .lock, .user(top.author))], from: recent)
   }
 }

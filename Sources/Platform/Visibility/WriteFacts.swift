@@ -13,12 +13,22 @@ public struct WriteFacts: Sendable {
   package var handles = HandleFacts()
   /// When users last changed their handles.
   private(set) var renames: [UserID: Int64] = [:]
+  /// False if the results could not be read.
+  package var hasStoredFacts = false
+  /// For each new event that does not change access, the stamp of the stored value that it overwrites.
+  package var overwrittenStamps: [EventID: Int64] = [:]
+  /// The last changes of each bond that `learn` has seen, in order.
+  private var changes: [Bond: [Relations.State]] = [:]
+  /// The events that change access and that `learn` has seen, by user and id.
+  private var learned: Set<PostID> = []
+
+  private static let maximumChangesOfBond = 16
 
   public init() {}
 
   public var count: Int {
     relations.bonds.count + relations.deletions.count + relations.sanctions.count + renames.count
-      + relations.locks.count + relations.limits.count
+      + relations.locks.count + relations.limits.count + learned.count
   }
 
   /// The handle that an event asks for.
@@ -33,21 +43,23 @@ public struct WriteFacts: Sendable {
   }
 
   public mutating func learn(_ event: Event, arrival: Int64) {
-    if event.changesAudience { relations.learnAudience(from: event, at: event.stamp(arrival: arrival)) }
-    if let (bond, begins) = Bond.of(event), bond.kind == .block {
-      learn(bond, Relations.State(stamp: event.stamp(arrival: arrival), holds: begins))
+    if event.changesAccess, !event.isImported, !learned.insert(event.postID).inserted { return }
+    let state = Relations.State(after: event, arrival: arrival)
+    if event.type == .limitReplies { relations.learnAudience(from: event, at: state.stamp) }
+    if event.changesAccess, let bond = Bond.of(event)?.bond {
+      relations.learn(bondOrLock: bond, state)
+      changes[bond] = Array(changes[bond, default: []].suffix(Self.maximumChangesOfBond - 1)) + [state]
     }
     if let target = event.removal { relations.addDeletion(of: target, at: arrival) }
-    if let ruling = event.ruling {
-      let state = Relations.State(stamp: event.stamp(arrival: arrival), holds: ruling.kind == .impose)
-      for sanction in ruling.sanctions { relations.learn(sanction, state) }
-    }
+    for sanction in event.ruling?.sanctions ?? [] { relations.learn(sanction, state) }
     if event.type == .accountDeleted || Self.handle(in: event) != nil { renames[event.user] = arrival }
   }
 
-  /// Only the present matters for writes, so no former blocks are kept.
-  private mutating func learn(_ bond: Bond, _ state: Relations.State) {
-    if state.stamp >= relations.bonds[bond]?.stamp ?? .min { relations.bonds[bond] = state }
+  /// Applies the recent changes of these bonds. Those that the results already have change nothing.
+  mutating func replay(_ bonds: [Bond], from recent: WriteFacts) {
+    for bond in bonds {
+      for state in recent.changes[bond] ?? [] { relations.learn(bondOrLock: bond, state) }
+    }
   }
 
   /// Takes what more recent facts say about an event.
@@ -58,11 +70,11 @@ public struct WriteFacts: Sendable {
     for sanction in Self.sanctionable(in: event).flatMap(Sanction.all) {
       if let state = recent.relations.sanctions[sanction] { relations.learn(sanction, state) }
     }
-    adoptAudience(recent.relations, for: event)
+    if recent.learned.contains(event.postID) { stored.insert(event.id) }
+    replay(event.relatedBonds, from: recent)
+    adoptAudience(recent, for: event)
     for post in posts(above: event) {
-      for bond in Reaction(event.user, to: .post(post), at: 0).blocks {
-        if let state = recent.relations.bonds[bond] { learn(bond, state) }
-      }
+      replay(Reaction(event.user, to: .post(post), at: 0).blocks, from: recent)
       if let time = recent.relations.deletion(of: post) { relations.addDeletion(of: .post(post), at: time) }
     }
     if let handle = Self.handle(in: event), let owner = owners[handle]?.user, let time = recent.renames[owner] {
@@ -73,6 +85,7 @@ public struct WriteFacts: Sendable {
   /// The accounts and posts whose sanctions can stop an event.
   public static func sanctionable(in event: Event) -> [Bond.Target] {
     guard event.needsGoodStanding else { return [] }
+    if let target = event.sanction?.target { return [.user(event.initiator), target] }
     guard event.isPublishing, let post = event.about else { return [.user(event.initiator)] }
     return [.user(event.initiator), .user(post.author), .post(post)]
   }

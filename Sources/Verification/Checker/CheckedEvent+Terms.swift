@@ -1,6 +1,8 @@
 extension CheckedEvent {
-  /// The optional fields of a report or a decision.
+  /// The optional fields.
   struct Terms {
+    var gatewayStamp: Int64?
+    var keepsFollowers = false
     var statement: String?
     var until: Int64?
     var erases = false
@@ -19,6 +21,8 @@ extension CheckedEvent {
       guard case .json(let digits) = fields[name], let number = Int64(digits) else { return nil }
       return (0..<1 << 48).contains(number) ? number : nil
     }
+    terms.gatewayStamp = milliseconds("gateway_stamp")
+    terms.keepsFollowers = type == "lock" && fields["keep_followers"] == .json("true")
     if type == "report", case .json(let json) = fields["gateway_evidence"], json.utf8.first == UInt8(ascii: "{") {
       terms.evidence = json
     }

@@ -53,9 +53,12 @@ struct CheckedEvent {
   /// Unix milliseconds, from the id.
   var time: Int64 { Self.time(of: id) }
   var stamp: Int64 {
-    !isImported && (type == "lock" || type == "remove_follower")
+    if let assigned = terms.gatewayStamp { return assigned }
+    return !isImported && (type == "lock" || type == "remove_follower")
       ? arrival : min(time, arrival, terms.suspendedAt ?? .max)
   }
+  var isLate: Bool { arrival - time >= 500 }
+  var keepsFollowers: Bool { terms.keepsFollowers && !isImported }
   /// The post, comment or share that it creates, as `about` names it.
   var post: String { user.digits + id }
   /// The post or user that it is about, as tables name it.

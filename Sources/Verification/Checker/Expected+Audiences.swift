@@ -16,11 +16,74 @@ extension Expected {
     return Array(newest.values)
   }
 
-  var audiences: [String: Set<String>] {
-    [
-      "reply_limit": Set(limits.map { "\($0.user)|\($0.about.suffix(32))|\($0.repliers)|\($0.stamp)" }),
-      "barrier": Set(locks.filter { gone.contains($0.user) }.map { "\($0.user)|5|\($0.user)|0|0" }),
+  /// The lock that last made each account private, and the first deletions of posts while their account was private.
+  var lockHistory: (starts: [CheckedEvent], deletions: [CheckedEvent]) {
+    var newest: [CheckedUser: CheckedEvent] = [:]
+    var starts: [CheckedUser: CheckedEvent] = [:]
+    var deleted: Set<String> = []
+    var deletions: [CheckedEvent] = []
+    for event in events where ["delete", "lock", "unlock"].contains(event.type) {
+      let isLocked = newest[event.user]?.type == "lock"
+      if event.type == "delete" {
+        if deleted.insert(event.about).inserted, isLocked { deletions.append(event) }
+      } else if newest[event.user]?.stamp ?? .min <= event.stamp {
+        newest[event.user] = event
+        if event.type == "lock", !isLocked { starts[event.user] = event }
+      }
+    }
+    return (Array(starts.values), deletions)
+  }
+
+  private var lockHistoryRows: [String] {
+    let (starts, deletions) = lockHistory
+    let imported = starts.filter(\.isImported).map { "\($0.user)|6|\($0.user)|\($0.arrival)|0" }
+    let keeping = starts.filter(\.keepsFollowers).map { "\($0.user)|6|\($0.user)|\($0.stamp)|1" }
+    return imported + keeping + deletions.map { "\($0.user)|7|\($0.about)|0|0" }
+  }
+
+  private var arrivals: Set<String> {
+    let notifying = [
+      "like", "comment", "share", "follow", "accept_follower", "take_down", "restore", "suspend", "unsuspend",
     ]
+    var known: Set<String> = []
+    var rows: Set<String> = []
+    for event in living where event.isLate || event.type == "accept_follower" {
+      guard !event.isImported || event.type == "follow" && known.insert(event.post).inserted else { continue }
+      let recipient = notifying.contains(event.type) && !event.isImported ? "\(event.other)" : "NULL"
+      rows.insert("\(event.user)|\(event.id)|\(event.isImported ? 1 : 0)|\(recipient)|\(event.arrival)")
+    }
+    return rows
+  }
+
+  var audiences: [String: Set<String>] {
+    let marks = Dictionary(
+      living.filter { $0.type == "mark_read" }.map { ($0.user, $0.arrival) }, uniquingKeysWith: max)
+    return [
+      "arrival": arrivals,
+      "mark_arrival": Set(marks.map { "\($0)|\($1)" }),
+      "reply_limit": Set(limits.map { "\($0.user)|\($0.about.suffix(32))|\($0.repliers)|\($0.stamp)" }),
+      "barrier": Set(locks.filter { gone.contains($0.user) }.map { "\($0.user)|5|\($0.user)|0|0" }).union(
+        lockHistoryRows),
+    ]
+  }
+
+  /// Accepts what release 0.5 has stored differently in a timeline that it began.
+  func excuseRelease5(wanted: inout [String: Set<String>], found: inout [String: Set<String>]) {
+    guard found["inherited"] != nil, wanted["arrival"] != nil else { return }
+    for table in ["arrival", "mark_arrival"] { wanted[table] = found[table] ?? [] }
+    // The upgrade keeps all deleted threads of a locked account private.
+    let everLocked = Set(events.filter { $0.type == "lock" }.map(\.user))
+    let deletions = events.filter { $0.type == "delete" && everLocked.contains($0.user) }
+    wanted["barrier"]?.formUnion(deletions.map { "\($0.user)|7|\($0.about)|0|0" })
+    for event in events where event.moderator != nil {
+      // The newest suspension set the expiry, which also ended an import's suspension.
+      if let until = event.terms.until { wanted["expiry"]?.insert("\(event.user)|\(event.stamp)|\(until)") }
+      let prefix = "\(event.user)|2|\(Self.importID)|"
+      guard event.isByGateway, found["sanction"]?.remove("\(prefix)\(event.stamp)|0") != nil else { continue }
+      wanted["sanction"] = wanted["sanction"]?.filter { !$0.hasPrefix(prefix) }
+      let withheld = found["withheld"] ?? []
+      wanted["withheld"] = wanted["withheld"]?.filter { withheld.contains($0) || !$0.hasPrefix("\(event.user)|") }
+    }
   }
 
   /// The rows of `ended` by which the search index remembers locks.

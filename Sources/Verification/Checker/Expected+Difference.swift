@@ -24,6 +24,7 @@ extension Expected {
     wanted["aside"] = Set(asides.suffix(10_000).map { "\($0)" })
     wanted["unknown"] = Set(unknown.map { "\($0.key)|\($0.value)" })
     var found = tables
+    excuseRelease5(wanted: &wanted, found: &found)
     excuseModeration(wanted: &wanted, found: &found)
     found["skip"] = nil
     // Release 0.3 has begun these results, and did not write these rows.

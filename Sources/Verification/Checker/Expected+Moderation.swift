@@ -2,18 +2,24 @@
 struct Sanctions {
   /// By post or user, as tables name them.
   private(set) var newest: [[UInt8]: CheckedEvent] = [:]
-  /// For each user, the newest of an import's suspensions and of anybody's `unsuspend`.
+  /// For each user, the newest of an import's suspensions and of a moderator's `unsuspend`.
   private(set) var imported: [CheckedUser: CheckedEvent] = [:]
 
   init(_ events: [CheckedEvent]) {
     for event in events where event.moderator != nil && event.type != "dismiss" {
       let isImportsOwn = event.isByImport && event.about.isEmpty
-      if isImportsOwn || event.type == "unsuspend", imported[event.user]?.stamp ?? .min <= event.stamp {
+      if isImportsOwn || event.type == "unsuspend" && !event.isByGateway,
+        imported[event.user]?.stamp ?? .min <= event.stamp
+      {
         imported[event.user] = event
       }
       if isImportsOwn { continue }
       let key = Self.key(event.about, event.user)
+      let before = newest[key]
       if newest[key]?.stamp ?? .min <= event.stamp { newest[key] = event }
+      guard event.type == "suspend", let before, before.type == "suspend" else { continue }
+      let longest = max(before.terms.until ?? .max, event.terms.until ?? .max)
+      newest[key]?.terms.until = longest == .max ? nil : longest
     }
   }
 
@@ -24,6 +30,11 @@ struct Sanctions {
   func isSuspended(_ user: CheckedUser) -> Bool {
     newest[Self.key("", user)]?.type == "suspend" || imported[user]?.type == "suspend"
   }
+  /// Whether the moderators' sanction of a decision's post or user is in force.
+  func holds(for decision: CheckedEvent) -> Bool {
+    ["take_down", "suspend"].contains(newest[Self.key(decision.about, decision.user)]?.type ?? "")
+  }
+
   func isTakenDown(_ post: String) -> Bool { newest[Array(post.utf8)]?.type == "take_down" }
   /// For a post, comment, share, like or follow.
   func hide(_ event: CheckedEvent) -> Bool {
@@ -33,7 +44,7 @@ struct Sanctions {
 
 extension Expected {
   private static let noID = "00000000000070008000000000000000"
-  private static let importID = "00000000000170008000000000000000"
+  static let importID = "00000000000170008000000000000000"
 
   /// `posts` and `bonds` are the events that the tables of these names have.
   func moderation(posts: [CheckedEvent], bonds: [CheckedEvent]) -> [String: Set<String>] {

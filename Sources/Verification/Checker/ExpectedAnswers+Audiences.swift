@@ -22,20 +22,52 @@ extension ExpectedAnswers {
 
   func isLocked(_ user: CheckedUser) -> Bool { locks.contains { $0.user == user } }
 
-  func isAccepted(_ guest: CheckedUser, by owner: CheckedUser) -> Bool {
-    guard let follow = bond(guest, "follow", owner), let answer = bond(owner, "accept_follower", guest) else {
+  func isPrivate(_ top: Top) -> Bool { isLocked(top.owner) || privateDeletions.contains(top.post) }
+
+  /// The lock that made a living account private.
+  private func lockStart(of owner: CheckedUser) -> CheckedEvent? {
+    isLocked(owner) && !gone.contains(owner) ? lockStarts.first { $0.user == owner } : nil
+  }
+
+  /// The time of the lock that has kept a guest's follow.
+  private func keptAt(_ guest: CheckedUser, by owner: CheckedUser) -> Int64? {
+    guard let lock = lockStart(of: owner), lock.keepsFollowers, let follow = bond(guest, "follow", owner) else {
+      return nil
+    }
+    return follow.arrival <= lock.stamp ? lock.stamp : nil
+  }
+
+  func isRemoved(follow: CheckedEvent, at time: Int64 = .max) -> Bool {
+    guard follow.type == "follow", bond(follow.other, "accept_follower", follow.user) == nil else { return false }
+    let removal = lastEnd(follow.other, "accept_follower", follow.user)
+    return follow.stamp <= removal && removal <= time
+  }
+
+  func isRemoved(_ guest: CheckedUser, by owner: CheckedUser, at time: Int64 = .max) -> Bool {
+    bond(guest, "follow", owner).map { isRemoved(follow: $0, at: time) } ?? false
+  }
+
+  func acceptanceLasts(of guest: CheckedUser, by owner: CheckedUser, since stamp: Int64) -> Bool {
+    guard let follow = bond(guest, "follow", owner), barriers.allow(follow), !isRemoved(follow: follow) else {
       return false
     }
-    return barriers.allow(follow) && lastEnd(guest, "follow", owner) <= answer.stamp
-      && !barriers.wereBlocked(guest, owner, after: answer.stamp)
+    return lastEnd(guest, "follow", owner) <= stamp && !barriers.wereBlocked(guest, owner, after: stamp)
+  }
+
+  func isAccepted(_ guest: CheckedUser, by owner: CheckedUser) -> Bool {
+    let times = [bond(owner, "accept_follower", guest)?.stamp, keptAt(guest, by: owner)].compactMap { $0 }
+    return times.contains { acceptanceLasts(of: guest, by: owner, since: $0) }
+  }
+
+  func readsThread(_ top: Top) -> Bool {
+    top.isFirst && (!isPrivate(top) || top.owner == viewer || isAccepted(viewer, by: top.owner))
   }
 
   func reads(_ owner: CheckedUser) -> Bool { !isLocked(owner) || owner == viewer || isAccepted(viewer, by: owner) }
 
   /// Whether the viewer may read the thread of an event, and the user's page if it is a share or ends one.
   func isInAudience(of event: CheckedEvent) -> Bool {
-    let top = top(of: event)
-    return top.isFirst && reads(top.owner) && (!event.type.hasSuffix("share") || reads(event.user))
+    readsThread(top(of: event)) && (!event.type.hasSuffix("share") || reads(event.user))
   }
 
   func hasMutedThread(of event: CheckedEvent) -> Bool {
@@ -53,10 +85,7 @@ extension ExpectedAnswers {
   /// Those who wait for the viewer's answer.
   public var requests: [String] {
     let open = follows.filter { $0.other == viewer && isLocked(viewer) && !isAccepted($0.user, by: viewer) }
-    let unanswered = open.filter {
-      bond(viewer, "accept_follower", $0.user) != nil || lastEnd(viewer, "accept_follower", $0.user) < $0.stamp
-    }
-    return unanswered.filter { !hides($0.user) && !isAbsent($0.user) }.map { "\($0.user)" }
+    return open.filter { !hides($0.user) && !isAbsent($0.user) }.map { "\($0.user)" }
   }
 
   public func isLocked(_ user: String) -> Bool { isLocked(Self.user(user)) }
@@ -79,7 +108,9 @@ extension ExpectedAnswers {
     if comment.user == top.owner { return true }
     let lockedAt = locks.filter { $0.user == top.owner && !gone.contains($0.user) }.map(\.stamp).max() ?? .max
     if lockedAt < comment.stamp, !lasted(top.owner, "accept_follower", comment.user, past: comment.stamp) {
-      return false
+      guard lockStart(of: top.owner)?.keepsFollowers == true else { return false }
+      let isKept = keptAt(comment.user, by: top.owner) != nil && !isRemoved(comment.user, by: top.owner)
+      guard isKept || lastEnd(comment.user, "follow", top.owner) > comment.stamp else { return false }
     }
     return limitAllows(comment.user, below: top, at: comment.stamp)
   }
@@ -90,8 +121,8 @@ extension ExpectedAnswers {
 
   private func limitAllows(_ guest: CheckedUser, below top: Top, at stamp: Int64) -> Bool {
     switch limits.first(where: { $0.about == top.post && $0.stamp < stamp })?.repliers {
-    case "followers": lasted(guest, "follow", top.owner, past: stamp)
-    case "followed": lasted(top.owner, "follow", guest, past: stamp)
+    case "followers": lasted(guest, "follow", top.owner, past: stamp) && !isRemoved(guest, by: top.owner, at: stamp)
+    case "followed": lasted(top.owner, "follow", guest, past: stamp) && !isRemoved(top.owner, by: guest, at: stamp)
     case "nobody": false
     default: true
     }
@@ -111,6 +142,7 @@ extension ExpectedAnswers {
     case "edit": return isBarred(event, by: comment.map(keepers) ?? []) || isUnwelcome(event)
     case "hide": return top(of: event).isFirst && comment.map(keepers)?.contains(event.user) != true
     case "limit_replies", "mute_thread": return comment != nil
+    case "accept_follower": return !follows.contains { $0.user == event.other && $0.other == event.user }
     default: return false
     }
   }
@@ -126,7 +158,7 @@ extension ExpectedAnswers {
   private func isUnwelcome(_ event: CheckedEvent) -> Bool {
     let top = top(of: event)
     let isOwner = event.user == top.owner
-    if top.isFirst, isLocked(top.owner) {
+    if top.isFirst, isPrivate(top) {
       if event.type == "share" || !isOwner && !isAccepted(event.user, by: top.owner) { return true }
     }
     return event.type == "comment" && !isOwner && !limitAllows(event.user, below: top, at: .max)

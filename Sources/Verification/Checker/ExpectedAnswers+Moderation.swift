@@ -12,7 +12,23 @@ extension ExpectedAnswers {
     guard decision.arrival > report.arrival, !decision.isByImport, !decision.isByGateway else { return false }
     if decision.terms.namesReporter { return decision.user == report.user && decision.moderator != report.other }
     return decision.target == report.target
-      || decision.type == "suspend" && decision.user == report.other && sanctions.isSuspended(report.other)
+  }
+
+  private func setsAside(_ decision: CheckedEvent, _ report: CheckedEvent) -> Bool {
+    guard decision.type == "suspend", decision.arrival > report.arrival, !decision.isByImport else { return false }
+    return decision.user == report.other && sanctions.isSuspended(report.other)
+  }
+
+  /// Whether somebody other than the viewer has opened a case that covers a user's post.
+  private func hasCase(_ post: String, of user: CheckedUser) -> Bool {
+    let rulings = rulings
+    let reports = reports.filter { $0.other == user && $0.user != viewer }
+    if reports.contains(where: { report in !rulings.contains { closes($0, report) } }) { return true }
+    let imposing = rulings.filter { ["suspend", "take_down"].contains($0.type) && $0.user == user && !$0.isByImport }
+    return ["", post].contains { about in
+      guard let last = imposing.last(where: { $0.about == about }), sanctions.holds(for: last) else { return false }
+      return last.moderator != viewer || about == post && reports.contains { $0.about == post }
+    }
   }
 
   /// The different copies that the reports of the last 30 days have kept.
@@ -27,16 +43,18 @@ extension ExpectedAnswers {
   public func queue(now: Int64) -> [String] {
     let rulings = rulings
     var lastOfEach: [String: CheckedEvent] = [:]
-    for report in reports where report.other != viewer && !rulings.contains(where: { closes($0, report) }) {
+    for report in reports
+    where report.other != viewer && !rulings.contains(where: { closes($0, report) || setsAside($0, report) }) {
       lastOfEach["\(report.user)|\(report.target)"] = report
     }
     let open = lastOfEach.values.sorted { $0.id > $1.id }
     var met: Set<String> = []
     return open.filter { met.insert($0.target).inserted }.map { newest in
-      let copies = evidence(about: newest.target, now: now)
+      let mayRead = newest.about.isEmpty || readsThread(top(of: newest)) || hasCase(newest.about, of: newest.other)
+      let copies = mayRead ? evidence(about: newest.target, now: now) : []
       let reporters = open.filter { $0.target == newest.target }.map { gone.contains($0.user) ? "left" : "\($0.user)" }
       let text = post(newest.about).map { outcomes.edited($0).text } ?? ""
-      return "\(newest.target.suffix(32))|\(reporters)|\(text)|\(copies)"
+      return "\(newest.target.suffix(32))|\(reporters)|\(mayRead ? text : "")|\(copies)"
     }
   }
 
@@ -49,15 +67,8 @@ extension ExpectedAnswers {
   /// A user's own posts as the viewer gets them as a moderator, sorted.
   public func moderatedPosts(of name: String) -> [String] {
     let user = Self.user(name)
-    let rulings = rulings
-    let wasSanctioned = rulings.contains {
-      ["suspend", "take_down"].contains($0.type) && $0.other == user && !$0.isByImport
-    }
-    let isReported = reports.contains { report in
-      report.other == user && report.user != viewer && !rulings.contains { closes($0, report) }
-    }
-    guard wasSanctioned || isReported || reads(user) else { return [] }
-    return lasting.filter { $0.type == "post" && $0.user == user }.map { "\($0.id)|\(outcomes.edited($0).text)" }
+    let posts = lasting.filter { $0.type == "post" && $0.user == user }
+    return posts.filter { reads(user) || hasCase($0.post, of: user) }.map { "\($0.id)|\(outcomes.edited($0).text)" }
       .sorted()
   }
 

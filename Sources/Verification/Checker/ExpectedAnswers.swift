@@ -14,6 +14,9 @@ public struct ExpectedAnswers {
   let written: [CheckedEvent]
   let writtenByName: [String: CheckedEvent]
   let locks: [CheckedEvent]
+  let lockStarts: [CheckedEvent]
+  /// The posts that were deleted while their accounts were private.
+  let privateDeletions: Set<String>
   let limits: [CheckedEvent]
   /// The events that were not undone, the newest first.
   let lasting: [CheckedEvent]
@@ -35,6 +38,9 @@ public struct ExpectedAnswers {
     written = logs.flatMap(\.events).filter { ["post", "comment"].contains($0.type) }.sorted { $0.id > $1.id }
     writtenByName = Dictionary(written.map { ($0.post, $0) }) { $1 }
     locks = logs.flatMap(\.locks)
+    let histories = logs.map(\.lockHistory)
+    lockStarts = histories.flatMap { $0.starts }
+    privateDeletions = Set(histories.flatMap { $0.deletions }.map(\.about))
     limits = logs.flatMap(\.limits)
     lasting = living.filter(outcomes.lasts).sorted { $0.id > $1.id }
     for event in lasting.reversed() {
@@ -64,7 +70,8 @@ public struct ExpectedAnswers {
 
   /// The follows that are in force, the newest first.
   var follows: [CheckedEvent] {
-    bonds.values.filter { $0.type == "follow" && barriers.allow($0) && !areBlocked($0.user, $0.other) }.sorted {
+    let stored = bonds.values.filter { $0.type == "follow" && barriers.allow($0) }
+    return stored.filter { !areBlocked($0.user, $0.other) && !isRemoved($0.user, by: $0.other) }.sorted {
       $0.id > $1.id
     }
   }
@@ -212,19 +219,51 @@ public struct ExpectedAnswers {
   }
 
   /// The kind, the post, the number of people and the newest three. The lines are sorted.
-  public var notifications: [String] {
-    var groups: [String: [String]] = [:]
+  public var notifications: [String] { lines(of: notifying) }
+
+  /// The same for the unread ones.
+  public var unreadNotifications: [String] {
+    let mark = readMark
+    let markedAt = lasting.filter { $0.type == "mark_read" && $0.user == viewer }.map(\.arrival).max() ?? .max
+    func isRead(_ event: CheckedEvent) -> Bool { event.stamp <= mark && event.arrival <= markedAt }
+    func isNews(_ event: CheckedEvent) -> Bool {
+      guard ["like", "share", "follow"].contains(event.type) else { return !isRead(event) }
+      let repeats = lasting.filter { $0.type == event.type && $0.user == event.user && $0.target == event.target }
+      return !isRead(event) && !repeats.contains { isRead($0) && barriers.allow($0) && !isRemoved(follow: $0) }
+    }
+    return lines(of: notifying.filter { $0.value.contains(where: isNews) })
+  }
+
+  private func lines(of groups: [String: [CheckedEvent]]) -> [String] {
+    let lines = groups.map { name, events -> String in
+      var met: Set<String> = []
+      let people = events.map { "\($0.user)" }.filter { met.insert($0).inserted }
+      return "\(name)|\(people.count)|\(Array(people.prefix(3)))"
+    }
+    return lines.sorted()
+  }
+
+  /// The events behind each notification, the newest first.
+  private var notifying: [String: [CheckedEvent]] {
+    var groups: [String: [CheckedEvent]] = [:]
+    for answer in bonds.values where answer.type == "accept_follower" && answer.other == viewer {
+      guard acceptanceLasts(of: viewer, by: answer.user, since: answer.stamp), !hides(answer.user),
+        !isAbsent(answer.user)
+      else { continue }
+      groups["follow_accepted|\(answer.id)"] = [answer]
+    }
     for event in lasting where ["like", "comment", "share", "follow"].contains(event.type) && event.other == viewer {
       guard event.user != viewer, !hides(event.user), counts(event),
         event.type == "follow" || post(event.about).map(shows) == true && !hasMutedThread(of: event)
       else { continue }
+      if event.type == "share", !reads(event.user) { continue }
+      if event.type == "follow", isRemoved(event.user, by: viewer) { continue }
       var kind = event.type
       if kind == "follow", isLocked(viewer), !isAccepted(event.user, by: viewer) {
-        guard requests.contains("\(event.user)") else { continue }
+        guard requests.contains("\(event.user)"), !isRemoved(follow: event) else { continue }
         kind = "follow_request"
       }
-      let group = "\(kind)|\(event.about.suffix(32))"
-      if groups[group]?.contains("\(event.user)") != true { groups[group, default: []].append("\(event.user)") }
+      groups["\(kind)|\(event.about.suffix(32))", default: []].append(event)
     }
     for event in lasting
     where ["post", "comment"].contains(event.type) && event.user != viewer && event.other != viewer {
@@ -233,8 +272,8 @@ public struct ExpectedAnswers {
         !hasMutedThread(of: event),
         !barriers.wereBlocked(event.user, viewer, at: first.stamp)
       else { continue }
-      groups["mention|\(event.id)"] = ["\(event.user)"]
+      groups["mention|\(event.id)"] = [first]
     }
-    return groups.map { "\($0.key)|\($0.value.count)|\(Array($0.value.prefix(3)))" }.sorted()
+    return groups
   }
 }

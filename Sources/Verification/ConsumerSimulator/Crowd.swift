@@ -71,6 +71,8 @@ struct Crowd {
       event.attachments = Array(pick([#"[{"url": "a|b"}]"#, "null", #""é""#, "1.50"]).utf8)
     }
     if event.isImported, event.type == .post || event.type == .comment { event.appID = "\(random.next() % 1000)" }
+    event.keepsFollowers = action == .lock && !event.isImported && now % 2 == 0
+    if event.topic == .userActions, !event.isImported, now % 17 == 0 { event.gatewayStamp = now + 60_000 }
     moderators.complete(&event)
     return event
   }

@@ -18,6 +18,7 @@ extension Event {
   package var mayNotify: Bool {
     if isImported { return false }
     if let ruling { return ruling.notifies }
+    if type == .acceptFollower { return true }
     if InboxView.group(of: self) != nil, other != user { return true }
     return writing.map { !Entity.mentions(in: $0.text).isEmpty } ?? false
   }
@@ -28,6 +29,7 @@ private enum Cause {
   case reaction(InboxView.Group, InboxView.Told)
   case mention(PostID, key: String, by: EventID)
   case decision(EventID)
+  case acceptance(EventID)
 }
 
 extension FeedReader {
@@ -43,7 +45,7 @@ extension FeedReader {
         for user in recipients where absences[user] != .deleted {
           let own = causes[user] ?? []
           let feed = Feed(view: view, viewer: try view.viewer(user).viewer, follows: [], cleared: nil)
-          let inbox = Inbox(user: user, rows: rows, feed: feed, readMark: 0, hasDecisions: true)
+          let inbox = Inbox(user: user, rows: rows, feed: feed, hasDecisions: true)
           for case (let place, let notice?) in zip(own.map(\.place), try inbox.outgoing(own.map(\.cause))) {
             // A post may have the user's handle and id.
             if found[place].last?.recipient != user { found[place].append(notice) }
@@ -64,6 +66,11 @@ extension FeedReader {
     }
     for (place, event) in events.enumerated() where event.ruling != nil {
       causes[event.user, default: []].append((place, .decision(event.id)))
+    }
+    for (place, event) in events.enumerated() {
+      if case .acceptFollower(let guest) = event.action {
+        causes[guest, default: []].append((place, .acceptance(event.id)))
+      }
     }
     let keys = try rows.keys(mentionedBy: events)
     var names: [(place: Int, mention: Mention, cause: Cause)] = []
@@ -89,7 +96,8 @@ extension Inbox {
     for case .reaction(let group, let told) in causes { groups[group] = (1, told.id) }
     var keys: [String] = []
     for case .mention(_, let key, _) in causes { keys.append(key) }
-    let barred = try barredReactions(in: Array(groups))
+    var barred = try barredReactions(in: Array(groups))
+    for case .reaction(let group, let told) in causes { try barPrivateShares(in: [group], [[told]], &barred) }
     let keyEnds = keys.isEmpty ? [:] : try feed.view.mentionKeys(of: user)
 
     var candidates: [(place: Int, notice: Notice)] = []
@@ -128,8 +136,15 @@ extension Inbox {
       guard let end = keyEnds[key], id.milliseconds < end else { return nil }
       return Notice(kind: .mention, post: post, people: 1, names: [post.author], newest: id)
     case .decision(let id):
-      let next = EventID(UUID128(high: id.bits.high, low: id.bits.low + 1)) ?? EventID(atLeast: id.milliseconds + 1)
-      return try feed.view.sanctionNotices(of: user, before: next, count: 1).first { $0.newest == id }
+      return try feed.view.sanctionNotices(of: user, before: id.successor, count: 1).first { $0.newest == id }
+    case .acceptance(let id):
+      return try feed.view.acceptances(of: user, before: id.successor, count: 1).first { $0.newest == id }
     }
+  }
+}
+
+extension EventID {
+  fileprivate var successor: EventID {
+    EventID(UUID128(high: bits.high, low: bits.low + 1)) ?? EventID(atLeast: milliseconds + 1)
   }
 }

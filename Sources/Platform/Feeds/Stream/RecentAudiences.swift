@@ -6,18 +6,24 @@ import Visibility
 struct RecentAudiences {
   private var bonds: [Bond: ArraySlice<Relations.State>] = [:]
   private var limits: [PostID: ArraySlice<ReplyLimit>] = [:]
+  /// For each deleted post, the changes of its author's lock that came before the deletion.
+  private var locksBeforeDeletion: [PostID: ArraySlice<Relations.State>] = [:]
 
-  mutating func add(_ event: Event, at stamp: Int64) {
+  mutating func add(_ event: Event, arrival: Int64) {
+    if let post = event.removal?.post, locksBeforeDeletion[post] == nil {
+      locksBeforeDeletion[post] = bonds[Bond(event.user, .lock, .user(event.user))] ?? []
+    }
     guard event.changesAudience else { return }
-    if let (bond, begins) = Bond.of(event) {
-      bonds[bond, default: []].append(Relations.State(stamp: stamp, holds: begins))
+    if let bond = Bond.of(event)?.bond {
+      bonds[bond, default: []].append(Relations.State(after: event, arrival: arrival))
     } else if case .limitReplies(let post, let repliers) = event.action {
-      limits[post, default: []].append(ReplyLimit(repliers, stamp: stamp))
+      limits[post, default: []].append(ReplyLimit(repliers, stamp: event.stamp(arrival: arrival)))
     }
   }
 
   /// Events must leave in the order in which they came.
   mutating func remove(_ event: Event) {
+    if let post = event.removal?.post { locksBeforeDeletion[post] = nil }
     guard event.changesAudience else { return }
     if let bond = Bond.of(event)?.bond, let rest = bonds[bond]?.dropFirst() { bonds[bond] = rest.isEmpty ? nil : rest }
     if let post = event.about, let rest = limits[post]?.dropFirst() { limits[post] = rest.isEmpty ? nil : rest }
@@ -26,6 +32,12 @@ struct RecentAudiences {
   /// Adds them to what the results know about an event in the thread of `top`.
   func update(_ facts: inout EventFacts, for event: Event, below top: PostID) {
     if flaw("streams know only the stored locks") { return }
+    if let changes = locksBeforeDeletion[top], facts.relations.threads.wasPrivateAtDeletion[top] == nil {
+      var then = Relations()
+      then.locks[top.author] = facts.relations.locks[top.author]
+      for state in changes { then.learn(lockOf: top.author, state) }
+      facts.relations.threads.wasPrivateAtDeletion[top] = !then.isPublic(top.author)
+    }
     for user in [top.author, event.user] {
       for state in bonds[Bond(user, .lock, .user(user))] ?? [] { facts.relations.learn(lockOf: user, state) }
     }

@@ -22,7 +22,7 @@ final class RecentChanges {
 
   func add(_ entry: StreamEntry) {
     guard let event = entry.event else { return }
-    audiences.add(event, at: entry.stamp)
+    audiences.add(event, arrival: entry.arrival)
     if let (bond, begins) = Bond.of(event), bond.kind == .block || bond.kind == .hide {
       blocks[bond, default: []].append(Relations.State(stamp: entry.stamp, holds: begins))
     }
@@ -69,8 +69,11 @@ final class RecentChanges {
     }
     if !facts.relations.hasNoLocks, let top = event.postInThread.map(facts.relations.threads.top) {
       audiences.update(&facts, for: event, below: top)
-      // A limit ends with its account.
-      if fates[.user(top.author)]?.deletedAt != nil { facts.relations.limits[top] = nil }
+      // Limits and acceptances end with their account.
+      if fates[.user(top.author)]?.deletedAt != nil {
+        facts.relations.limits[top] = nil
+        facts.relations.locks[top.author]?.keptUntil = nil
+      }
     }
     addModeration(to: &facts, for: event)
     for case let reaction? in [Reaction(event, at: 0), facts.subject?.reaction] {

@@ -9,6 +9,7 @@ extension Question {
     case .post(let reference, _, _), .thread(let reference, _, _): .post(reference)
     case .profile(let user, _), .posts(let user, _, _): .user(user)
     case .handle(let handle, _): .handle(handle)
+    case .search, .people, .followers, .likes: .everybody
     default: nil
     }
   }

@@ -8,6 +8,8 @@ public struct Notice: Sendable, Equatable {
     case like, comment, share, follow, mention
     /// A follow of a private account.
     case followRequest = "follow_request"
+    /// Another user has accepted this user's follow.
+    case followAccepted = "follow_accepted"
     case takeDown = "take_down"
     case restore, suspend, unsuspend
   }
@@ -24,9 +26,9 @@ public struct Notice: Sendable, Equatable {
   /// The post, or for `comment` the newest comment. Nil if the timeline's results do not have it yet.
   public var quoted: VisiblePost?
   public var text: String? { quoted?.text }
-  /// Whether it is newer than the user's read mark.
+  /// Whether it is newer than the user's read mark, or arrived after it.
   public var isUnread = true
-  /// The newest stamp of its events. Unlike the time in an id, it is never ahead of their arrival.
+  /// The stamp of a notification about a single event. Unlike the time in an id, it is never ahead of the arrival.
   package var stamp: Int64
   /// Nil unless it is about a moderator's decision.
   public var terms: Ruling.Terms?
@@ -48,7 +50,7 @@ public struct Notice: Sendable, Equatable {
 package struct InboxView {
   /// Reactions of one kind to one thing in one half day.
   package struct Group: Hashable {
-    var slot: Int64
+    package var slot: Int64
     var storedKind: NotificationTables.Kind
     package var about: Bond.Target
 
@@ -150,6 +152,25 @@ package struct InboxView {
       lists[place].append((id, Reaction(row.user(0), to: groups[place].about, at: row.integer(2))))
     }
     return lists
+  }
+
+  /// For each reaction, its user's newest ones of the same kind and target with a stamp up to `time`, in any half day.
+  package func predecessors(of reactions: [(group: Group, told: Told)], until time: Int64) throws(DatabaseError)
+    -> [[Told]]
+  {
+    let sql = """
+      SELECT id, stamp FROM told WHERE user = ?1 AND kind = ?2 AND about = ?3 AND stamp <= ?4 ORDER BY stamp DESC LIMIT 20
+      """
+    let keys = reactions.map { group, told -> [any QueryValue] in
+      [told.reaction.user, group.storedKind.rawValue, group.about, time]
+    }
+    var found = [[Told]](repeating: [], count: reactions.count)
+    try rows.lookUp(sql, keys, isOwn: true) { place, row in
+      var reaction = reactions[place].told.reaction
+      reaction.stamp = row.integer(1)
+      if let id = row.eventID(0) { found[place].append((id, reaction)) }
+    }
+    return found
   }
 
   /// The reactions of these people in each group.

@@ -99,6 +99,8 @@ extension TimelineView {
       """, each: events.filter(\.isPublishing), { [$0.user, $0.id, ($0.about ?? $0.postID) as PostID] },
       read: { event, _ in event.id })
     facts.stored = Set(retries)
+    try addOrder(forWriting: events, to: &facts)
+    facts.hasStoredFacts = true
 
     let handles = events.compactMap { WriteFacts.handle(in: $0) }.filter { !$0.isEmpty }
     let ids: [[UserID]] = handles.map { handle in [handle, Spelling.caseless(handle)].compactMap { UserID($0) } }

@@ -66,6 +66,7 @@ package struct ModerationTables {
 
   private let setSanction: any RowWrite
   private let clearExpiry: any RowWrite
+  private let extendExpiry: any RowWrite
   private let setExpiry: any RowWrite
   private let releaseBond: any RowWrite
   private let releasePost: any RowWrite
@@ -77,9 +78,10 @@ package struct ModerationTables {
   /// Prepare these after the statements that change posts and bonds. Each makes `withheld` agree with the tables as they
   /// are then, so the order of a batch's events does not matter.
   package init(_ prepare: Prepare) throws(DatabaseError) {
-    setSanction = try prepare(.setSanction)
     clearExpiry = try prepare(.clearExpiry)
+    extendExpiry = try prepare(.extendExpiry)
     setExpiry = try prepare(.setExpiry)
+    setSanction = try prepare(.setSanction)
     releaseBond = try prepare(.releaseBond)
     releasePost = try prepare(.releasePost)
     releaseAll = try prepare(.releaseAll)
@@ -107,13 +109,13 @@ package struct ModerationTables {
   private func apply(_ ruling: Ruling, _ change: Change) throws(DatabaseError) {
     guard let (target, holds) = change.event.sanction else { return }
     for sanction in ruling.sanctions {
+      if sanction == Sanction(.user(target.user), by: .moderators) { try updateExpiry(ruling, stamp: change.stamp) }
       setSanction.bind(1, target.user)
       setSanction.bind(2, TargetKind(target).rawValue)
       setSanction.bind(3, Self.id(of: sanction))
       setSanction.bind(4, change.stamp)
       setSanction.bind(5, Int64(holds ? 1 : 0))
       try setSanction.run()
-      if sanction == Sanction(.user(target.user), by: .moderators) { try replaceExpiry(ruling, stamp: change.stamp) }
     }
     if let post = target.post { return try run([releasePost, withholdPost], on: post) }
     releaseAll.bind(1, target.user)
@@ -128,13 +130,18 @@ package struct ModerationTables {
     }
   }
 
-  /// Does nothing for a decision that has lost to a newer one.
-  private func replaceExpiry(_ ruling: Ruling, stamp: Int64) throws(DatabaseError) {
+  /// Of overlapping suspensions, the longest holds. Call it before the decision changes `sanction`.
+  private func updateExpiry(_ ruling: Ruling, stamp: Int64) throws(DatabaseError) {
     if flaw("a new suspension keeps the end of the last one"), ruling.kind == .impose, ruling.until == nil { return }
-    clearExpiry.bind(1, ruling.target.user)
-    clearExpiry.bind(2, stamp)
-    try clearExpiry.run()
-    guard let until = ruling.until else { return }
+    guard let until = ruling.until else {
+      clearExpiry.bind(1, ruling.target.user)
+      clearExpiry.bind(2, ruling.kind == .impose ? Int64.max : stamp)
+      return try clearExpiry.run()
+    }
+    extendExpiry.bind(1, ruling.target.user)
+    extendExpiry.bind(2, stamp)
+    extendExpiry.bind(3, until)
+    try extendExpiry.run()
     setExpiry.bind(1, ruling.target.user)
     setExpiry.bind(2, stamp)
     setExpiry.bind(3, until)
@@ -161,11 +168,21 @@ extension WriteSQL {
     sqlite: "DELETE FROM expiry WHERE user = ? AND stamp <= ?", columns: "user bytea, stamp bigint",
     postgres: "DELETE FROM expiry e USING given g WHERE e.user = g.user AND e.stamp <= g.stamp")
 
+  fileprivate static let extendExpiry = WriteSQL(
+    sqlite: "UPDATE expiry SET stamp = max(stamp, ?2), until = max(until, ?3) WHERE user = ?1",
+    columns: "user bytea, stamp bigint, until bigint",
+    postgres: """
+      UPDATE expiry e SET stamp = greatest(e.stamp, g.stamp), until = greatest(e.until, g.until)
+      FROM given g WHERE e.user = g.user
+      """)
+
   fileprivate static let setExpiry = WriteSQL(
     given: "user bytea, stamp bigint, until bigint, id uuid",
     """
-    INSERT INTO expiry SELECT g.user, g.stamp, g.until FROM given g CROSS JOIN sanction s
-    WHERE s.user = g.user AND s.kind = \(target: .user) AND s.id = g.id AND s.stamp = g.stamp ON CONFLICT DO NOTHING
+    INSERT INTO expiry SELECT g.user, g.stamp, g.until FROM given g WHERE NOT EXISTS (
+      SELECT 1 FROM sanction s
+      WHERE s.user = g.user AND s.kind = \(target: .user) AND s.id = g.id AND (s.holds = 1 OR s.stamp > g.stamp))
+    ON CONFLICT DO NOTHING
     """)
 
   /// Likes, follows and shares have the same numbers as bonds and as counts.

@@ -59,7 +59,10 @@ extension SocialReader {
         ruling.suspendedAt = row.integer(1)
         var hash = ContentHash()
         hash.add("\(row.user(0)) \(row.integer(1)) \(row.integer(2))".utf8)
-        return Event(id: EventID(milliseconds: max(row.integer(2), hour), random: (0, hash.value)), ruling)
+        var end = Event(id: EventID(milliseconds: max(row.integer(2), hour), random: (0, hash.value)), ruling)
+        // After the clock was set back, a suspension's stamp can be later than its expiry.
+        if row.integer(1) > end.id.milliseconds { end.gatewayStamp = row.integer(1) }
+        return end
       }
     }
   }

@@ -57,7 +57,8 @@ extension TimelineTables {
     "barrier",
     [
       "user": .user, "kind": .kind,
-      "target": .target(userKinds: Set([BarrierKind.account, .block, .lock].map(\.rawValue))), "since": .number,
+      "target": .target(userKinds: Set([BarrierKind.account, .block, .lock, .lockStart].map(\.rawValue))),
+      "since": .number,
       "until": .number,
     ],
     key: "user, kind, target, since, until", owner: .userForGood)

@@ -22,6 +22,8 @@ package struct TimelineTables: SinkTables {
   enum BarrierKind: Int64 {
     case post = 1
     case account, block, hide, lock
+    /// See `LockHistory`.
+    case lockStart, privateDeletion
   }
 
   private let insertPost: any RowWrite
@@ -40,6 +42,8 @@ package struct TimelineTables: SinkTables {
   private let keepLateHandle: any RowWrite
   private let describe: any RowWrite
   private let audiences: AudienceTables
+  private let arrivals: ArrivalTables
+  private let lockHistory: LockHistory
   private let cases: CaseTables
   private let replacements: ReplacementTable
   private let traces: TraceTables
@@ -47,6 +51,8 @@ package struct TimelineTables: SinkTables {
   private let moderation: ModerationTables
 
   init(_ prepare: Prepare) throws(DatabaseError) {
+    arrivals = try ArrivalTables(prepare)
+    lockHistory = try LockHistory(prepare)
     cases = try CaseTables(prepare)
     replacements = try ReplacementTable(prepare)
     insertPost = try prepare(.insertPost)
@@ -70,7 +76,10 @@ package struct TimelineTables: SinkTables {
     moderation = try ModerationTables(prepare)
   }
 
+  package func count(_ change: Change) throws(DatabaseError) { try arrivals.record(change) }
+
   package func apply(_ change: Change) throws(DatabaseError) {
+    try lockHistory.apply(change)
     try cases.apply(change)
     try replacements.apply(change)
     try traces.apply(change)

@@ -4,14 +4,16 @@ import Visibility
 
 /// The look-ups for private accounts and limits on replies.
 extension RelationRows {
+  private static let lockStart = "FROM barrier s WHERE s.user = ?1 AND s.kind = \(barrier: .lockStart)"
   private static let lockQuery = """
-    SELECT stamp, 1 FROM bond INDEXED BY bond_lock WHERE user = ?1 AND kind = \(bond: .lock)
-    UNION ALL SELECT \(Int64.max), 1 FROM barrier WHERE user = ?1 AND kind = \(barrier: .lock)
-    UNION ALL SELECT stamp, 0 FROM ended WHERE user = ?1 AND kind = \(bond: .lock)
+    SELECT stamp, 1, (SELECT s.since \(lockStart) AND s.until = 0), (SELECT s.since \(lockStart) AND s.until = 1)
+    FROM bond INDEXED BY bond_lock WHERE user = ?1 AND kind = \(bond: .lock)
+    UNION ALL SELECT \(Int64.max), 1, NULL, NULL FROM barrier WHERE user = ?1 AND kind = \(barrier: .lock)
+    UNION ALL SELECT stamp, 0, NULL, NULL FROM ended WHERE user = ?1 AND kind = \(bond: .lock)
     """
   private static let stateQuery = """
-    SELECT stamp, 1 FROM bond WHERE user = ?1 AND kind = ?2 AND target = ?3
-    UNION ALL SELECT stamp, 0 FROM ended WHERE user = ?1 AND kind = ?2 AND target = ?3
+    SELECT stamp, 1, \(ArrivalTables.ofBond) FROM bond b WHERE user = ?1 AND kind = ?2 AND target = ?3
+    UNION ALL SELECT stamp, 0, NULL FROM ended WHERE user = ?1 AND kind = ?2 AND target = ?3
     """
 
   /// Run it only after the posts were read that these locks may cover.
@@ -20,16 +22,27 @@ extension RelationRows {
     for user in all { relations.learn(lockOf: user, Relations.State(stamp: .min, holds: false)) }
     return LookUp(Self.lockQuery, all.map { [$0] }, isOwn: true) { place, row in
       guard self.relations.locks[all[place]]?.holds != true else { return }
-      self.relations.locks[all[place]] = Relations.State(stamp: row.integer(0), holds: row.integer(1) == 1)
+      var lock = Relations.State(stamp: row.integer(0), holds: row.integer(1) == 1)
+      lock.arrival = row.optionalInteger(2)
+      lock.keptUntil = row.optionalInteger(3)
+      self.relations.locks[all[place]] = lock
     }
   }
 
   /// The locks and limits of the threads that begin with these posts.
   func restrictions(of tops: [PostID]) -> [LookUp] {
     let all = Array(Set(tops))
-    let sql = "SELECT repliers, stamp FROM reply_limit WHERE user = ?1 AND id = ?2"
-    let limits = LookUp(sql, all.map { [$0.author, $0.id] }, isOwn: true) { place, row in
-      self.relations.limits[all[place]] = ReplyLimit(Repliers(rawValue: row.text(0)) ?? .nobody, stamp: row.integer(1))
+    // A first post may have been deleted, and its account unlocked, since the thread was read.
+    let sql = """
+      SELECT repliers, stamp FROM reply_limit WHERE user = ?1 AND id = ?2
+      UNION ALL SELECT NULL, 0 FROM barrier WHERE user = ?1 AND kind = \(barrier: .privateDeletion) AND target = ?3
+      """
+    let limits = LookUp(sql, all.map { [$0.author, $0.id, $0] }, isOwn: true) { place, row in
+      if let name = row.optionalText(0) {
+        self.relations.limits[all[place]] = ReplyLimit(Repliers(rawValue: name) ?? .nobody, stamp: row.integer(1))
+      } else {
+        self.relations.threads.wasPrivateAtDeletion[all[place]] = true
+      }
     }
     return [locks(of: all.map(\.author)), limits]
   }
@@ -59,9 +72,29 @@ extension RelationRows {
     return LookUp(sql, [[user]], isOwn: false) { self.add(Bond($1.user(2), .acceptance, .user(user)), state: $1) }
   }
 
+  /// All follows by a user, with their arrival times.
+  func follows(by user: UserID) -> LookUp {
+    let sql = "SELECT stamp, 1, \(ArrivalTables.ofBond), target FROM bond b WHERE user = ?1 AND kind = \(bond: .follow)"
+    return LookUp(sql, [[user]], isOwn: true) { self.add(Bond(user, .follow, .user($1.user(3))), state: $1) }
+  }
+
+  /// The removals by a user that no acceptance has followed.
+  func removals(by user: UserID) -> LookUp {
+    let sql = """
+      SELECT stamp, target FROM ended e WHERE user = ?1 AND kind = \(bond: .acceptance)
+      AND NOT EXISTS (SELECT 1 FROM bond b WHERE b.user = e.user AND b.kind = e.kind AND b.target = e.target)
+      """
+    return LookUp(sql, [[user]], isOwn: true) {
+      self.relations.addEnd(of: Bond(user, .acceptance, .user($1.user(1))), at: $1.integer(0))
+    }
+  }
+
+  /// The row has the stamp, whether the bond holds, and for a follow its arrival.
   private func add(_ bond: Bond, state row: any ResultRow) {
     guard row.integer(1) == 1 else { return relations.addEnd(of: bond, at: row.integer(0)) }
-    relations.bonds[bond] = Relations.State(stamp: row.integer(0), holds: true)
+    var state = Relations.State(stamp: row.integer(0), holds: true)
+    if bond.kind == .follow { state.arrival = row.optionalInteger(2) }
+    relations.bonds[bond] = state
   }
 }
 
@@ -82,11 +115,11 @@ extension TimelineView {
     return Set(try rows.own(Self.lockedQuery + " AND user = ?1", each: Set(users), { [$0] }, read: { $1.user(0) }))
   }
 
-  /// The ties and blocks between each of these followers and the followed user.
+  /// What decides the state of each of these follows.
   package func ties(for follows: [Reaction]) throws(DatabaseError) -> Relations {
     let found = RelationRows()
-    let bonds = follows.flatMap { Bond.ties(of: $0.recipient, with: $0.user) }
-    try rows.run([found.states(of: bonds), found.blocks(Set(follows.flatMap(\.blocks)))])
+    let states = found.states(of: follows.flatMap { Bond.sides(ofFollow: $0.user, $0.recipient) })
+    try rows.run([found.locks(of: follows.map(\.recipient)), states, found.blocks(Set(follows.flatMap(\.blocks)))])
     return found.relations
   }
 
@@ -100,13 +133,31 @@ extension TimelineView {
     relations = found.relations
   }
 
-  /// All whom a user has accepted, with their follows of the user, and the blocks around the user.
+  /// All whom a user has accepted or removed, or with whom there was a block, and the states of their follows.
   package func guests(of owner: UserID) throws(DatabaseError) -> (users: [UserID], ties: Relations) {
     let found = RelationRows()
-    try rows.run(found.around([owner], kinds: [.block, .acceptance]))
-    let users = found.relations.bonds.keys.filter { $0.kind == .acceptance }.map(\.target.user)
+    let answers = found.around([owner], kinds: [.block, .acceptance]) + [found.removals(by: owner)]
+    try rows.run(answers + [found.locks(of: [owner])])
+    let users = Array(found.relations.counterparts(of: owner))
     try rows.run([found.states(of: users.map { Bond($0, .follow, .user(owner)) })])
     return (users, found.relations)
+  }
+
+  /// The number of stored follows that had arrived at a time, without those of suspended users.
+  package func followerCount(of owner: UserID, until cutoff: Int64) throws(DatabaseError) -> Int64 {
+    let sql = """
+      SELECT count(*) FROM bond b INDEXED BY bond_follower WHERE target = ?1 AND kind = \(bond: .follow) AND stamp <= ?2
+      AND coalesce(\(ArrivalTables.ofBond), 0) <= ?2 AND NOT \(ModerationTables.isSuspended("b.user"))
+      """
+    return try rows.all(sql, owner, cutoff) { $0.integer(0) }.reduce(0, +)
+  }
+
+  /// Those whose stored follow a user has declined or removed.
+  package func removedFollowers(of owner: UserID) throws(DatabaseError) -> [UserID] {
+    let found = RelationRows()
+    try rows.run([found.removals(by: owner)])
+    let stored = try follows(of: owner, by: found.relations.counterparts(of: owner))
+    return stored.filter { found.relations.isRemoved($0) }.map(\.user)
   }
 
   /// Adds what the owners of these events' threads allow their users.
@@ -124,13 +175,13 @@ extension TimelineView {
 }
 
 extension SocialReader {
-  /// Adds every user who has a lock or a limit on replies to a summary.
+  /// Adds every user who has a private thread or a limit on replies to a summary.
   public func reduceRestricting<Summary: Sendable>(into initial: Summary, _ add: (inout Summary, UserID) -> Void)
     throws(DatabaseError) -> Summary
   {
     let sql = """
       \(TimelineView.lockedQuery) UNION ALL SELECT user FROM reply_limit
-      UNION ALL SELECT user FROM barrier WHERE kind = \(barrier: .lock)
+      UNION ALL SELECT user FROM barrier WHERE kind IN (\(barrier: .lock), \(barrier: .privateDeletion))
       """
     return try view { view throws(DatabaseError) in
       var summary = initial

@@ -125,11 +125,32 @@ extension TimelineView {
     return closings
   }
 
-  /// Whether a moderator has ever sanctioned a user or one of the user's posts, or a report about them is open. The
-  /// reader's own reports do not count, or a moderator could open any private account unnoticed.
-  package func hasCase(_ user: UserID, for reader: Moderator) throws(DatabaseError) -> Bool {
-    let rulings = try rows.own("SELECT \(Decision.columns) FROM ruling WHERE user = ?1", user) { Decision($0)?.ruling }
-    if rulings.contains(where: { $0.kind == .impose && !$0.isAutomatic }) { return true }
+  /// The private content of a user that a moderator may read: all of it while a report is open or a suspension holds,
+  /// and a post while it is taken down. The reader's own reports and decisions do not count, or a moderator could open
+  /// any private account.
+  package func openCases(about user: UserID, for reader: Moderator) throws(DatabaseError)
+    -> (account: Bool, posts: Set<PostID>)
+  {
+    let decisions = try rows.own("SELECT \(Decision.columns) FROM ruling WHERE user = ?1", user) { Decision($0) }
+    var imposers: [Bond.Target: UserID] = [:]
+    for decision in decisions.sorted(by: { ($0.arrival, $0.id) < ($1.arrival, $1.id) }) {
+      let ruling = decision.ruling
+      if ruling.kind == .impose, !ruling.isAutomatic { imposers[ruling.target] = ruling.moderator }
+    }
+    let reports = try allReports(about: user).filter { $0.reporter != reader.user }
+    let reportedPosts = Set(reports.map(\.target).filter { $0.post != nil })
+    let targets = imposers.filter { $0.value != reader.user || reportedPosts.contains($0.key) }.map(\.key)
+    let sanctions = try relations(for: [], deletionsOf: [], sanctionsOf: targets).sanctions
+    let sanctioned = targets.filter { sanctions[Sanction($0, by: .moderators)]?.holds == true }
+    let closings = try closings(of: reports)
+    let isReported = reports.contains {
+      closings.isOpen(by: $0.reporter, about: $0.target, arrival: $0.arrival, isSuspended: false)
+    }
+    return (isReported || sanctioned.contains(.user(user)), Set(sanctioned.compactMap(\.post)))
+  }
+
+  /// The reports about a user and about the user's posts.
+  private func allReports(about user: UserID) throws(DatabaseError) -> [Report] {
     // These ids begin with a control character, so no longer name falls between them.
     let first = PostID(author: user, id: EventID(atLeast: 0))
     let last = PostID(author: user, id: EventID(atLeast: 1 << 44))
@@ -137,12 +158,7 @@ extension TimelineView {
       SELECT \(Report.columns) FROM report WHERE target = ?1
       UNION ALL SELECT \(Report.columns) FROM report WHERE target BETWEEN ?2 AND ?3
       """
-    let reports: [Report] = try rows.all(sql, user, first, last) { Report($0) }
-    let closings = try closings(of: reports)
-    return reports.contains { report in
-      report.reporter != reader.user
-        && closings.isOpen(by: report.reporter, about: report.target, arrival: report.arrival, isSuspended: false)
-    }
+    return try rows.all(sql, user, first, last) { Report($0) }
   }
 
   /// Those of these posts that a moderator has taken down for good.

@@ -7,12 +7,14 @@ extension TimelineView {
   package func people(_ users: [UserID], withBio: Bool) throws(DatabaseError) -> [Person] {
     var people = users.map { Person(user: $0) }
     let sql = """
-      SELECT part, value, CASE WHEN \(ModerationTables.isSuspended("?1")) THEN 1 ELSE 0 END
+      SELECT part, value, CASE WHEN \(ModerationTables.isSuspended("?1")) THEN 1 ELSE 0 END,
+        CASE WHEN \(LockHistory.isLocked("?1")) THEN 1 ELSE 0 END
       FROM profile WHERE user = ?1 AND value <> '' \(withBio ? "" : "AND part > 'bio'")
       """
     try rows.lookUp(sql, users.map { [$0] }, isOwn: true) { place, row in
       if let part = ProfileField(rawValue: row.text(0)) { people[place].parts[part] = row.text(1) }
       people[place].isSuspended = row.integer(2) == 1
+      people[place].isLocked = row.integer(3) == 1
     }
     return people
   }
@@ -87,10 +89,17 @@ extension TimelineView {
     return found
   }
 
-  /// The time up to which a user has read the notifications, and whether any decision is about the user.
-  package func inboxState(of user: UserID) throws(DatabaseError) -> (readMark: Int64, hasDecisions: Bool) {
-    let sql = "SELECT (SELECT until FROM mark WHERE user = ?1), (SELECT 1 FROM ruling WHERE user = ?1 LIMIT 1)"
-    return try rows.own(sql, user) { ($0.optionalInteger(0) ?? -1, !$0.isNull(1)) }.first ?? (-1, false)
+  /// The time up to which a user has read the notifications, when the last `mark_read` arrived, and whether any
+  /// decision is about the user.
+  package func inboxState(of user: UserID) throws(DatabaseError)
+    -> (readMark: Int64, markedAt: Int64?, hasDecisions: Bool)
+  {
+    let sql = """
+      SELECT (SELECT until FROM mark WHERE user = ?1), (SELECT m.time FROM mark_arrival m WHERE user = ?1),
+        (SELECT 1 FROM ruling WHERE user = ?1 LIMIT 1)
+      """
+    let found = try rows.own(sql, user) { ($0.optionalInteger(0) ?? -1, $0.optionalInteger(1), !$0.isNull(2)) }
+    return found.first ?? (-1, nil, false)
   }
 
   /// Some users whose handles begin like a key, and some whose names have words that begin like both of two others.

@@ -72,6 +72,7 @@ extension TimelineView {
   }
 
   /// The earliest stamp of each user's first post, profile and first few bonds. No event says when an account was made.
+  /// Backdating gains at most the clocks' tolerance, unless the event is imported.
   package func firstStamps(of users: [UserID]) throws(DatabaseError) -> [UserID: Int64] {
     let sql = """
       SELECT (SELECT stamp FROM post WHERE user = ?1 ORDER BY id LIMIT 1),
@@ -81,6 +82,11 @@ extension TimelineView {
     var stamps: [UserID: Int64] = [:]
     try rows.lookUp(sql, users.map { [$0] }, isOwn: true) { place, row in
       stamps[users[place]] = (0..<3).compactMap { row.optionalInteger($0) }.min()
+    }
+    let firstLate = "SELECT a.id, a.time FROM arrival a WHERE user = ?1 AND imported = 0 ORDER BY id LIMIT 1"
+    try rows.lookUp(firstLate, users.map { [$0] }, isOwn: true) { place, row in
+      guard let id = row.eventID(0), let stamp = stamps[users[place]], id.milliseconds <= stamp else { return }
+      stamps[users[place]] = max(stamp, row.integer(1) - RecordCheck.clockTolerance)
     }
     return stamps
   }

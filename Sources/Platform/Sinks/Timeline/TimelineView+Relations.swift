@@ -79,10 +79,15 @@ final class RelationRows {
       let ids = ModerationTables.ids(of: target)
       return [target.user, ModerationTables.TargetKind(target).rawValue, ids.lowerBound, ids.upperBound]
     }
-    let sql = "SELECT stamp, holds, id FROM sanction WHERE user = ?1 AND kind = ?2 AND id BETWEEN ?3 AND ?4"
+    let sql = """
+      SELECT stamp, holds, id, (SELECT e.until FROM expiry e WHERE e.user = ?1)
+      FROM sanction WHERE user = ?1 AND kind = ?2 AND id BETWEEN ?3 AND ?4
+      """
     return LookUp(sql, keys, isOwn: true) { place, row in
       for sanction in Sanction.all(of: all[place]) where ModerationTables.id(of: sanction) == row.eventID(2) {
-        self.relations.learn(sanction, Relations.State(stamp: row.integer(0), holds: row.integer(1) == 1))
+        var state = Relations.State(stamp: row.integer(0), holds: row.integer(1) == 1)
+        if sanction.target.post == nil, sanction.source == .moderators { state.expiry = row.optionalInteger(3) }
+        self.relations.learn(sanction, state)
       }
     }
   }
@@ -122,14 +127,15 @@ extension TimelineView {
     let followed = LookUp(Self.bondsQuery, limit > 0 ? [key] : [], isOwn: true) {
       follows.append(Reaction(user, to: .user($1.user(0)), at: $1.integer(1)))
     }
-    try rows.run(found.around([user], kinds: [.mute, .block, .lock, .threadMute]) + [followed])
-    return (Viewer(user, found.relations), follows)
+    let answers = limit > 0 ? [found.acceptances(of: user)] : []
+    try rows.run(found.around([user], kinds: [.mute, .block, .lock, .threadMute]) + [followed] + answers)
+    return (Viewer(user, found.relations), follows.filter { !found.relations.isRemoved($0) })
   }
 
   /// With all follows and ended bonds, so that later events can keep it up to date.
   package func listeningViewer(_ user: UserID) throws(DatabaseError) -> Viewer {
     let found = RelationRows()
-    let own = found.around([user], kinds: [.follow, .mute, .block, .threadMute])
+    let own = found.around([user], kinds: [.mute, .block, .threadMute]) + [found.follows(by: user)]
     try rows.run(own + [found.ends(of: user), found.acceptances(of: user)])
     return Viewer(user, found.relations)
   }
@@ -138,6 +144,13 @@ extension TimelineView {
   package func blocks(around users: [UserID]) throws(DatabaseError) -> Relations {
     let found = RelationRows()
     try rows.run(found.around(users, kinds: [.block]))
+    return found.relations
+  }
+
+  /// The blocks and removals by a user and of the user.
+  package func followBarriers(around user: UserID) throws(DatabaseError) -> Relations {
+    let found = RelationRows()
+    try rows.run(found.around([user], kinds: [.block]) + [found.removals(by: user), found.acceptances(of: user)])
     return found.relations
   }
 
@@ -200,10 +213,12 @@ extension TimelineView {
       read: { Reaction($0, to: .user(user), at: $1.integer(0)) })
   }
 
+  /// SQLite uses the partial index `bond_liker` only if the query repeats its condition on `id`.
   private static func fansQuery(_ kind: Bond.Kind) -> String {
     """
-    SELECT user, id, stamp, CASE WHEN \(ModerationTables.isSuspended("b.user")) THEN 1 ELSE 0 END FROM bond b
-    WHERE target = ?1 AND id < ?2 AND kind = \(bond: kind) ORDER BY id DESC LIMIT ?3
+    SELECT user, id, stamp, CASE WHEN \(ModerationTables.isSuspended("b.user")) THEN 1 ELSE 0 END
+    FROM bond b INDEXED BY \(kind == .like ? "bond_liker" : "bond_follower")
+    WHERE target = ?1 AND id < ?2 AND kind = \(bond: kind) AND id IS NOT NULL ORDER BY id DESC LIMIT ?3
     """
   }
   private static let fansQueries = (followers: fansQuery(.follow), likers: fansQuery(.like))

@@ -47,6 +47,7 @@ extension TimelineView {
       try findParents(of: level, with: Self.parentQuery, in: &threads)
       let missing = level.filter { threads.parents[$0] == nil && !threads.tops.contains($0) }
       try findParents(of: missing, with: Self.deletedParentQuery, in: &threads)
+      try findPrivateDeletions(among: missing.filter(threads.tops.contains), in: &threads)
       height += 1
       var next: [PostID] = []
       for (post, first) in zip(level, threadMemory.firstPosts(of: level)) {
@@ -66,6 +67,13 @@ extension TimelineView {
 
   /// The first posts of these posts' threads, as far as they are known without a look-up.
   package func rememberedFirstPosts(of posts: [PostID]) -> [PostID?] { threadMemory.firstPosts(of: posts) }
+
+  private func findPrivateDeletions(among tops: [PostID], in threads: inout Threads) throws(DatabaseError) {
+    if tops.isEmpty { return }
+    let sql = "SELECT 1 FROM barrier WHERE user = ?1 AND kind = \(barrier: .privateDeletion) AND target = ?2"
+    let found = Set(try rows.own(sql, each: tops, { [$0.author, $0] }, read: { top, _ in top }))
+    for top in tops { threads.wasPrivateAtDeletion[top] = found.contains(top) }
+  }
 
   private func findParents(of posts: [PostID], with sql: String, in threads: inout Threads) throws(DatabaseError) {
     var found: [PostID] = []

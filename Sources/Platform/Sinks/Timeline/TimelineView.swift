@@ -109,9 +109,12 @@ package struct TimelineView {
     return try newest + read(unfinished, from: floor, count: count)
   }
 
+  /// Without a limit in each branch, PostgreSQL reads all comments of the post.
   private static let commentsQuery = """
-    SELECT user, id FROM post WHERE about = ?1 AND id < ?2 AND kind = \(post: .comment)
-    UNION ALL SELECT user, id FROM stub_row WHERE about = ?1 AND id < ?2 ORDER BY id DESC LIMIT ?3
+    SELECT * FROM (
+      SELECT user, id FROM post WHERE about = ?1 AND id < ?2 AND kind = \(post: .comment) ORDER BY id DESC LIMIT ?3) c
+    UNION ALL SELECT * FROM (SELECT user, id FROM stub_row WHERE about = ?1 AND id < ?2 ORDER BY id DESC LIMIT ?3) s
+    ORDER BY id DESC LIMIT ?3
     """
 
   /// At least the newest `count` comments on each post, also deleted ones.

@@ -8,41 +8,11 @@ extension Relations {
 
   /// Whether a lock or a limit keeps some people from replying below this first post.
   public func restricts(_ top: PostID) -> Bool {
-    locks[top.author]?.holds == true || limits[top]?.repliers ?? .everybody != .everybody
+    isPrivate(thread: top) || limits[top]?.repliers ?? .everybody != .everybody
   }
 
-  /// Whether an acceptance holds. A later unfollow or block ends it for good.
-  func hasAccepted(_ owner: UserID, _ guest: UserID) -> Bool {
-    guard let acceptance = bonds[Bond(owner, .acceptance, .user(guest))], acceptance.holds else { return false }
-    var unfollowedAt = unfollows[Bond(guest, .follow, .user(owner))]
-    if flaw("an acceptance outlasts an unfollow") { unfollowedAt = nil }
-    if let unfollowedAt, unfollowedAt > acceptance.stamp { return false }
-    if isBlocked(between: owner, guest) { return false }
-    if flaw("a block only pauses an acceptance") { return true }
-    let periods = Reaction(guest, to: .user(owner), at: 0).blocks.flatMap { formerBlocks[$0] ?? [] }
-    return periods.allSatisfy { $0.until <= acceptance.stamp }
-  }
-
-  /// Whether a guest follows a private account, and is accepted.
-  public func isAcceptedFollower(_ guest: UserID, of owner: UserID) -> Bool {
-    guard let follow = bonds[Bond(guest, .follow, .user(owner))], follow.holds else { return false }
-    if flaw("a request is enough to read") { return true }
-    return counts(Reaction(guest, to: .user(owner), at: follow.stamp)) && hasAccepted(owner, guest)
-  }
-
-  /// Whether the follow of a private account waits for the owner's answer.
-  public func isRequest(_ follow: Reaction) -> Bool {
-    guard isInForce(follow: follow), !hasAccepted(follow.recipient, follow.user) else { return false }
-    if flaw("a declined request still waits") { return true }
-    guard let answer = bonds[Bond(follow.recipient, .acceptance, .user(follow.user))] else { return true }
-    return answer.holds || answer.stamp < follow.stamp
-  }
-
-  /// The same for a follow that its user may have repeated since. The newest one must wait, too.
-  public func isStillRequest(_ follow: Reaction) -> Bool {
-    let newest = bonds[Bond(follow.user, .follow, follow.target)]?.stamp ?? follow.stamp
-    return isRequest(follow) && isRequest(Reaction(follow.user, to: follow.target, at: max(newest, follow.stamp)))
-  }
+  /// Whether the thread of this first post is known to be private.
+  package func isPrivate(thread top: PostID) -> Bool { locks[top.author]?.holds == true || threads.staysPrivate(top) }
 
   /// Whether a reply is within the lock and the limit that came before it. Gateways refuse nearly all others.
   func wasInvited(_ reply: PostFacts, below parent: PostID) -> Bool {
@@ -51,20 +21,32 @@ extension Relations {
     // An imported reply was allowed by its app.
     if guest == top.author || reply.appID != nil { return true }
     if flaw("an uninvited reply is shown") { return true }
-    if let lock = locks[top.author], lock.holds, lock.stamp < reply.stamp {
-      guard lasted(Bond(top.author, .acceptance, .user(guest)), past: reply.stamp) else { return false }
+    if let lock = locks[top.author], lock.holds, lock.effectiveTime < reply.stamp {
+      guard wasAdmitted(guest, by: top.author, lock: lock, at: reply.stamp) else { return false }
     }
     guard let limit = limits[top], limit.stamp < reply.stamp else { return true }
     return isAmong(limit.repliers, guest, of: top.author, at: reply.stamp)
   }
 
-  func isAmong(_ repliers: Repliers, _ guest: UserID, of owner: UserID, at stamp: Int64) -> Bool {
+  private func wasAdmitted(_ guest: UserID, by owner: UserID, lock: State, at stamp: Int64) -> Bool {
+    if lasted(Bond(owner, .acceptance, .user(guest)), past: stamp) { return true }
+    guard lock.keptUntil != nil else { return false }
+    if unfollows[Bond(guest, .follow, .user(owner))] ?? .min > stamp { return true }
+    return predates(lock, follow: guest, of: owner) && followed(guest, owner, at: stamp)
+  }
+
+  package func isAmong(_ repliers: Repliers, _ guest: UserID, of owner: UserID, at stamp: Int64) -> Bool {
     switch repliers {
     case .everybody: true
-    case .followers: lasted(Bond(guest, .follow, .user(owner)), past: stamp)
-    case .followed: lasted(Bond(owner, .follow, .user(guest)), past: stamp)
+    case .followers: followed(guest, owner, at: stamp)
+    case .followed: followed(owner, guest, at: stamp)
     case .nobody: false
     }
+  }
+
+  private func followed(_ user: UserID, _ target: UserID, at stamp: Int64) -> Bool {
+    if let follow = follow(by: user, of: target) { return !isRemoved(follow, at: stamp) }
+    return lasted(Bond(user, .follow, .user(target)), past: stamp)
   }
 
   /// Whether a bond holds, or has ended only after this time. So its end removes no reply.
@@ -85,19 +67,22 @@ extension Viewer {
 
   /// Whether the viewer gets an account's posts, shares and followers. `around` has its lock.
   public func reads(_ owner: UserID, given around: Relations) -> Bool {
-    around.isPublic(owner) || readsPrivate(owner)
+    around.isPublic(owner) || readsPrivate(owner, lock: around.locks[owner])
   }
 
   /// The same for an account that is private.
-  public func readsPrivate(_ owner: UserID) -> Bool {
-    sight == .allPosts || isAdmitted(by: owner)
+  public func readsPrivate(_ owner: UserID) -> Bool { readsPrivate(owner, lock: nil) }
+
+  /// A stream has no `hosts`, so it needs the lock to recognize a kept follower.
+  func readsPrivate(_ owner: UserID, lock: Relations.State?) -> Bool {
+    sight == .allPosts || isAdmitted(by: owner, lock: lock)
   }
 
   /// Whether a private account lets the viewer read as a user.
-  func isAdmitted(by owner: UserID) -> Bool {
+  func isAdmitted(by owner: UserID, lock: Relations.State?) -> Bool {
     if user == nil, flaw("a read without a viewer gets private posts") { return true }
     guard let user else { return false }
-    return owner == user || hosts.contains(owner) || relations.isAcceptedFollower(user, of: owner)
+    return owner == user || hosts.contains(owner) || relations.isAcceptedFollower(user, of: owner, lock: lock)
   }
 
   public func hasMuted(thread top: PostID) -> Bool {

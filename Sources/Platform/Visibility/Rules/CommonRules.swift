@@ -28,12 +28,6 @@ extension Relations {
     return formerBlocks[block]?.contains { $0.since < stamp && stamp < $0.until } ?? false
   }
 
-  /// A block suspends older follows between the two.
-  public func isInForce(follow: Reaction) -> Bool {
-    if flaw("a block suspends no follow") { return counts(follow) }
-    return counts(follow) && !isBlocked(between: follow.user, follow.recipient)
-  }
-
   public func isSuspended(_ user: UserID) -> Bool {
     !sanctions.isEmpty && Sanction.all(of: .user(user)).contains { sanctions[$0]?.holds == true }
   }

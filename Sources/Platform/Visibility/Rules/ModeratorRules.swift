@@ -16,7 +16,7 @@ public struct Moderator: Sendable, Hashable {
 
   public func show(person: Person) -> VisiblePerson { VisiblePerson(person) }
 
-  /// Nil if the moderator reads these pages as a user. `hasCase`: whether the subject is reported or was sanctioned.
+  /// Nil if the moderator reads these pages as a user. `hasCase`: whether a case about the subject is open.
   public func sight(of subject: UserID, hasCase: Bool) -> Sight? {
     if flaw("moderators read as users") { return nil }
     if Bond.Target.user(subject).isOwnCase(of: user) { return nil }

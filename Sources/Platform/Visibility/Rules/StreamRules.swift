@@ -106,6 +106,7 @@ extension Subscriber {
   private func hasAccess(to event: Event, given around: Relations) -> Bool {
     if event.type.traits.bond?.kind == .share, !viewer.reads(event.user, given: around) { return false }
     guard let top = event.postInThread.flatMap(around.threads.firstPost) else { return false }
+    if around.threads.staysPrivate(top) { return viewer.readsPrivate(top.author, lock: around.locks[top.author]) }
     return viewer.reads(top.author, given: around)
   }
 
@@ -136,10 +137,8 @@ extension Subscriber {
   }
 
   private func follows(_ author: UserID) -> Bool {
-    guard let user = viewer.user, let state = viewer.relations.bonds[Bond(user, .follow, .user(author))] else {
-      return false
-    }
-    return state.holds && viewer.heeds(Reaction(user, to: .user(author), at: state.stamp))
+    guard let user = viewer.user, let follow = viewer.relations.follow(by: user, of: author) else { return false }
+    return viewer.heeds(follow) && !viewer.relations.isRemoved(follow)
   }
 
   /// Whether the event deletes, hides or restores a text that the client may have.

@@ -41,11 +41,17 @@ extension Viewer {
     var isTopKnown = post.about == nil || around.hasNoLocks || around.threads.tops.contains(top)
     if flaw("a reply below a missing post is public") { isTopKnown = true }
     var isPublic = post.about == nil && post.isAuthorLocked == false || around.isPublic(top.author)
+    if around.threads.staysPrivate(top) { isPublic = false }
     if flaw("a reply has the audience of its own author") { isPublic = post.isAuthorLocked != true }
     if post.share != nil, flaw("a share publishes a private post") { isPublic = true }
-    guard isTopKnown, isPublic || readsPrivate(top.author) else { return nil }
+    let lock = isPublic ? nil : around.locks[top.author]
+    guard isTopKnown, isPublic || readsPrivate(top.author, lock: lock) || appealable.contains(post.post) else {
+      return nil
+    }
     // A case against a user does not open the posts of others that this user has shared.
-    if !isPublic, let share = post.share, share.user != top.author, !isAdmitted(by: top.author) { return nil }
+    if !isPublic, let share = post.share, share.user != top.author, !isAdmitted(by: top.author, lock: lock) {
+      return nil
+    }
     var sharer = post.share?.user
     if flaw("a private account's shares are public") { sharer = nil }
     if let sharer, post.isSharerLocked != false, !reads(sharer, given: around) { return nil }

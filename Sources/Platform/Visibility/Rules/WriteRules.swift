@@ -22,11 +22,12 @@ extension WriteFacts {
   public enum Objection: Sendable {
     case blocked, postDeleted, handleTaken, suspended, takenDown, notOwnThread
     case privateThread, privateShare, repliesLimited, notFirstPost
+    case noRequest, unknownRequest, longerSuspension
   }
 
   /// Why a new event is refused. The present decides, because a client can put any time into an id.
   public func objection(to event: Event) -> Objection? {
-    let mayBeRetry = event.type == .post || Reaction(event, at: 0) != nil
+    let mayBeRetry = event.type == .post || event.changesAccess || Reaction(event, at: 0) != nil
     if event.isImported || mayBeRetry && stored.contains(event.id) { return nil }
     var isSuspended = relations.isSuspended(event.initiator)
     if flaw("a suspended user may write") { isSuspended = false }
@@ -34,7 +35,13 @@ extension WriteFacts {
     switch event.action {
     case .comment(let post, _), .edit(let post, _), .like(let post), .share(let post):
       return objection(to: event, about: post) ?? objectionOfOwner(to: event, about: post)
-    case .rule: return event.restored.flatMap(relations.deletion) == nil ? nil : .postDeleted
+    case .rule(let ruling):
+      if shortensSuspension(ruling) { return .longerSuspension }
+      return event.restored.flatMap(relations.deletion) == nil ? nil : .postDeleted
+    case .acceptFollower(let guest):
+      // Reads cannot undo this one: it would admit a future request that the owner has never seen.
+      if let follow = relations.follow(by: guest, of: event.user), relations.isInForce(follow: follow) { return nil }
+      return hasStoredFacts ? .noRequest : .unknownRequest
     case .hide(let reply): return mayHide(reply, event.user) ? nil : .notOwnThread
     case .limitReplies(let post, _), .muteThread(let post):
       return relations.threads.parents[post] == nil ? nil : .notFirstPost
@@ -42,10 +49,17 @@ extension WriteFacts {
       guard let handle = parts[.handle] else { return nil }
       return isTaken(handle, for: event.user) ? .handleTaken : nil
     case .post, .unshare, .unlike, .delete, .follow, .unfollow, .mute, .unmute, .block, .unblock, .lock, .unlock,
-      .acceptFollower, .removeFollower, .dismissSuggestion, .unmuteThread, .deleteAccount, .report, .unhide, .markRead,
+      .removeFollower, .dismissSuggestion, .unmuteThread, .deleteAccount, .report, .unhide, .markRead,
       .view, .click, .save, .bookmark, .unsave, .react, .system:
       return nil
     }
+  }
+
+  private func shortensSuspension(_ ruling: Ruling) -> Bool {
+    guard let until = ruling.until, let current = relations.sanctions[Sanction(ruling.target, by: .moderators)] else {
+      return false
+    }
+    return current.holds && until < current.expiry ?? .max
   }
 
   /// What sanctions, blocks and deletions say about a reaction or an edit.
@@ -60,7 +74,7 @@ extension WriteFacts {
   /// What the lock and the limit of the thread's owner say about it.
   private func objectionOfOwner(to event: Event, about post: PostID) -> Objection? {
     let top = relations.threads.top(of: post)
-    var isPrivate = relations.threads.tops.contains(top) && relations.locks[top.author]?.holds == true
+    var isPrivate = relations.threads.tops.contains(top) && relations.isPrivate(thread: top)
     if flaw("strangers may write in a private thread") { isPrivate = false }
     if isPrivate, event.type == .share { return .privateShare }
     if event.user == top.author { return nil }

@@ -78,6 +78,7 @@ final class AnswerHistory {
     try write(people.act(owner, .acceptFollower(guest)))
     try write(people.act(owner, .mute(guest)))
     var last = people.act(owner, .post(text: Neighbours.word))
+    let first = last.postID
     try write(last)
     for _ in 0..<pick([2, 3, 5]) {
       last = people.act(guest, .comment(last.postID, text: Neighbours.word))
@@ -88,6 +89,12 @@ final class AnswerHistory {
     try readPages(as: guest, about: (owner, last.postID), isCurrent: false)
     try results.catchUp([.timeline])
     for viewer in [nil, owner] { try readPages(as: viewer, about: (owner, last.postID), isCurrent: true) }
+
+    story.append("the newcomer deletes the thread, and unlocks the account")
+    try write(people.act(owner, .delete(first)))
+    try write(people.act(owner, .unlock))
+    try results.catchUp(LaggingResults.sinks)
+    for viewer in [nil, guest] { try readPages(as: viewer, about: (owner, last.postID), isCurrent: true) }
   }
 
   /// The model for recommendations learns of follows, which then end, become private, or lead to a dismissed user.

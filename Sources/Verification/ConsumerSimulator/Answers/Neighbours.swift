@@ -43,6 +43,7 @@ struct Neighbours {
     if event.type == .post || event.type == .comment { posts.append(event.postID) }
     if case .block(let target) = action { blocks.append((user, target)) }
     if let about = event.about, event.type == .comment { threads.parents[event.postID] = about }
+    event.keepsFollowers = action == .lock && count % 2 == 0
     moderators.complete(&event)
     if let ruling = event.ruling, ruling.kind == .impose { sanctioned.append(ruling.target) }
     if action == .deleteAccount { living.removeAll { $0 == user } }

@@ -87,17 +87,17 @@ struct PageCheck {
     let notices = inbox.filter { $0.terms == nil }
     let names = notices.flatMap(\.names).map(\.description)
     try compare("hidden people in the inbox", names.filter { expected.hides(user: $0) }, [])
-    let misread = notices.filter { $0.isUnread != ($0.newest.milliseconds > expected.readMark) }
-    try compare("notifications with a wrong mark", misread.map(\.newest.description), [])
     let quoting = notices.filter { [.like, .comment, .share, .mention].contains($0.kind) }
     let texts = quoting.map { ($0.comment ?? $0.post).flatMap { expected.text(of: $0.id.digits) } ?? "" }
     try compare("the texts in the inbox", quoting.map { $0.text ?? "" }, texts)
     let mentions = notices.filter { $0.kind == .mention }.compactMap(\.post)
     try compare("hidden posts in the inbox", mentions.filter(isForbidden).map(\.description), [])
-    let lines = notices.map {
-      "\($0.kind.rawValue)|\($0.post?.id.digits ?? "")|\($0.people)|\($0.names.map(\.description))"
+    guard isCurrent else { return }
+    func lines(_ notices: [Notice]) -> [String] {
+      notices.map { "\($0.group)|\($0.people)|\($0.names.map(\.description))" }.sorted()
     }
-    if isCurrent { try compare("the inbox", lines.sorted(), expected.notifications) }
+    try compare("the inbox", lines(notices), expected.notifications)
+    try compare("the unread notifications", lines(notices.filter(\.isUnread)), expected.unreadNotifications)
   }
 
   private func isForbidden(_ post: PostID) -> Bool { expected.forbids(post: post.id.digits, by: "\(post.author)") }
@@ -128,6 +128,11 @@ struct PageCheck {
     return "\(post.post.id.digits)|\(post.text)|\(post.attachments ?? "")|\(post.sharedBy?.description ?? "")|"
       + "\(post.likes)|\(post.comments)|\(post.shares)|\(marks.isLiked)|\(marks.isShared)"
   }
+}
+
+extension Notice {
+  /// The checker's name for it.
+  var group: String { "\(kind.rawValue)|\(kind == .followAccepted ? newest.digits : post?.id.digits ?? "")" }
 }
 
 extension EventID {

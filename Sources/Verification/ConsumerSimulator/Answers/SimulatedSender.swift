@@ -101,7 +101,7 @@ final class SimulatedSender {
     var groups: [String: [String]] = [:]
     for notice in notices {
       guard let name = notice.names.first?.description else { continue }
-      let group = "\(notice.kind.rawValue)|\(notice.post?.id.digits ?? "")"
+      let group = notice.group
       if groups[group]?.contains(name) != true { groups[group, default: []].append(name) }
     }
     return groups.map { "\($0.key)|\($0.value.count)|\(Array($0.value.prefix(3)))" }.sorted()

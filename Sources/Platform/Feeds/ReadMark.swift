@@ -1,0 +1,69 @@
+import Database
+import Sinks
+import Social
+import Visibility
+
+/// Which events of an inbox are read: those up to the time in a `mark_read` that had arrived before it.
+struct ReadMark {
+  private static let maximumLateEvents = 200
+
+  /// Unix milliseconds, or -1 if the user has read nothing.
+  var time: Int64 = -1
+  /// The events that arrived after the mark but are dated before it, with their users.
+  var late: [EventID: UserID] = [:]
+
+  func isUnread(_ id: EventID, stamp: Int64) -> Bool { min(id.milliseconds, stamp) > time || late[id] != nil }
+  func isUnread(_ told: InboxView.Told) -> Bool { isUnread(told.id, stamp: told.reaction.stamp) }
+
+  /// Finds the late events. `keys` are the names by which the user can be mentioned.
+  mutating func findLateEvents(
+    of user: UserID, keys: [String], after arrival: Int64, _ inbox: InboxView, _ view: TimelineView
+  ) throws(DatabaseError) {
+    let oldest = arrival - CommonLimits.memory
+    var mentions: [PostID] = []
+    for key in keys {
+      for notice in try inbox.mentions(key, before: EventID(atLeast: time + 1), count: Self.maximumLateEvents) {
+        guard let author = notice.post?.author, notice.newest.milliseconds > oldest else { continue }
+        mentions.append(PostID(author: author, id: notice.newest))
+      }
+    }
+    let events = try view.lateEvents(for: user, or: mentions, after: arrival, count: Self.maximumLateEvents)
+    for event in events where event.id.milliseconds <= time { late[event.id] = event.author }
+  }
+}
+
+extension Inbox {
+  /// The late reactions of each group. They may be older than those that a notification names.
+  func lateReactions(in groups: [Group]) throws(DatabaseError) -> [[InboxView.Told]] {
+    var lists = [[InboxView.Told]](repeating: [], count: groups.count)
+    for (slot, events) in Dictionary(grouping: mark.late, by: { InboxView.slot($0.key) }) {
+      let places = groups.indices.filter { groups[$0].slot == slot }
+      let found = try rows.reactions(in: places.map { groups[$0] }, by: Set(events.map(\.value)))
+      for (place, list) in zip(places, found) { lists[place] = list.filter { mark.late[$0.id] != nil } }
+    }
+    return lists
+  }
+
+  /// The unread reactions in these lists. A like, share or follow that repeats a read one is not among them.
+  func unread(in groups: [Group], _ lists: [[InboxView.Told]]) throws(DatabaseError) -> Set<EventID> {
+    var unread: Set<EventID> = []
+    var repeatable: [(group: Group, told: InboxView.Told)] = []
+    for (group, list) in zip(groups, lists) {
+      for told in list where mark.isUnread(told) {
+        unread.insert(told.id)
+        if group.kind != .comment, mark.time >= 0 { repeatable.append((group, told)) }
+      }
+    }
+    if repeatable.isEmpty { return unread }
+    let read = try rows.predecessors(of: repeatable, until: mark.time).map { list in
+      list.filter { !mark.isUnread($0) && feed.viewer.heeds($0.reaction) }.map(\.reaction)
+    }
+    // A follow after a removal is a new one.
+    let ties = try feed.view.ties(for: read.joined().filter { $0.post == nil })
+    for (new, earlier) in zip(repeatable, read) where earlier.contains(where: { $0.post != nil || !ties.isRemoved($0) })
+    {
+      unread.remove(new.told.id)
+    }
+    return unread
+  }
+}

@@ -1,0 +1,90 @@
+import Database
+import Social
+import Visibility
+
+/// The arrival times that an event's id does not tell. These tables are part of the timeline's results.
+struct ArrivalTables {
+  /// `mark_arrival` has each user's last `mark_read`. `arrival` has late events, acceptances, and imported follows;
+  /// `recipient` is the user whom the event notifies, other than by a mention.
+  static let all = [
+    ResultTable("mark_arrival", ["user": .user, "time": .number], key: "user"),
+    ResultTable(
+      "arrival", ["user": .user, "id": .id, "imported": .number, "recipient": .user, "time": .number],
+      optional: ["recipient"], key: "user, id, imported"),
+  ]
+
+  static let indexes = "CREATE INDEX arrival_recipient ON arrival(recipient, time) WHERE recipient IS NOT NULL;"
+
+  /// An SQL expression for the arrival of the bond `b`. It is NULL if the bond was on time.
+  static let ofBond = "(SELECT min(a.time) FROM arrival a WHERE a.user = b.user AND a.id = b.id)"
+
+  private let insert: any RowWrite
+  private let mark: any RowWrite
+
+  init(_ prepare: Prepare) throws(DatabaseError) {
+    insert = try prepare(
+      WriteSQL(
+        given: "user bytea, id uuid, imported bigint, recipient bytea, arrived bigint",
+        "INSERT INTO arrival SELECT * FROM given WHERE TRUE ON CONFLICT DO NOTHING"))
+    mark = try prepare(
+      WriteSQL(
+        given: "user bytea, arrived bigint",
+        """
+        INSERT INTO mark_arrival AS m SELECT user, max(arrived) FROM given GROUP BY user
+        ON CONFLICT (user) DO UPDATE SET time = excluded.time WHERE m.time < excluded.time
+        """))
+  }
+
+  func record(_ change: Change) throws(DatabaseError) {
+    if case .markRead = change.event.action {
+      mark.bind(1, change.event.user)
+      mark.bind(2, change.arrival)
+      try mark.run()
+    }
+    guard change.event.isLate(arrival: change.arrival) || change.event.type == .acceptFollower else { return }
+    let event = change.event
+    guard event.user != .nobody, !event.isImported || event.type == .follow else { return }
+    let notifies = Reaction(event, at: 0) != nil || event.type == .acceptFollower || event.sanction != nil
+    insert.bind(keyOf: event.postID)
+    insert.bind(3, Int64(event.isImported ? 1 : 0))
+    if notifies, !event.isImported, let recipient = event.other {
+      insert.bind(4, recipient)
+    } else {
+      insert.bindNull(4)
+    }
+    insert.bind(5, change.arrival)
+    try insert.run()
+  }
+}
+
+extension TimelineView {
+  /// The late events that arrived after a time, by user and id: the newest `count` that notify a user, and those of
+  /// the `candidates`.
+  package func lateEvents(for user: UserID, or candidates: [PostID], after time: Int64, count: Int)
+    throws(DatabaseError) -> [PostID]
+  {
+    var found: [PostID] = []
+    let add: (Int, any ResultRow) -> Void = { if let event = $1.entry(0) { found.append(event) } }
+    let addressed = "SELECT user, id FROM arrival WHERE recipient = ?1 AND time > ?2 ORDER BY time DESC LIMIT ?3"
+    let named = "SELECT user, id FROM arrival WHERE user = ?1 AND id = ?2 AND time > ?3"
+    try rows.run([
+      LookUp(addressed, [[user, time, count]], isOwn: false, row: add),
+      LookUp(named, candidates.map { [$0.author, $0.id, time] }, isOwn: true, row: add),
+    ])
+    return found
+  }
+
+  /// At least the newest `count` acceptances of a user, without imported ones.
+  package func acceptances(of user: UserID, before: EventID, count: Int) throws(DatabaseError) -> [Notice] {
+    let sql = """
+      SELECT user, id, stamp FROM bond b INDEXED BY bond_accepted WHERE target = ?1 AND kind = \(bond: .acceptance)
+      AND id < ?2 AND \(ArrivalTables.ofBond) IS NOT NULL ORDER BY id DESC LIMIT ?3
+      """
+    return try rows.all(sql, user, before, count) { row -> Notice? in
+      guard let id = row.eventID(1) else { return nil }
+      var notice = Notice(kind: .followAccepted, post: nil, people: 1, names: [row.user(0)], newest: id)
+      notice.stamp = min(notice.stamp, row.integer(2))
+      return notice
+    }
+  }
+}

@@ -1,0 +1,71 @@
+import Database
+import Social
+
+/// The rows of `barrier` that depend on whether an account was private when an event arrived.
+///
+/// - `lockStart`: when the last lock of a public account began, if it was imported or keeps the followers. `until` is 1
+///   in the second case.
+/// - `privateDeletion`: a post that was deleted while its account was private.
+struct LockHistory {
+  /// Release 0.5 stored no such rows. These threads are private at the upgrade, and stay so.
+  static let backfill = """
+    INSERT INTO barrier SELECT d.user, \(barrier: .privateDeletion), d.target, 0, 0 FROM bond b CROSS JOIN barrier d
+    WHERE b.kind = \(bond: .lock) AND d.user = b.user AND d.kind = \(barrier: .post) ON CONFLICT DO NOTHING;
+    """
+
+  private let clearStart: any RowWrite
+  private let setStart: any RowWrite
+  private let keepPrivate: any RowWrite
+
+  /// A condition in SQL.
+  static func isLocked(_ user: String) -> String {
+    "EXISTS (SELECT 1 FROM bond l INDEXED BY bond_lock WHERE l.user = \(user) AND l.kind = \(bond: .lock))"
+  }
+
+  /// Prepare these before the statements that change bonds and record deletions.
+  init(_ prepare: Prepare) throws(DatabaseError) {
+    clearStart = try prepare(
+      WriteSQL(
+        sqlite: "DELETE FROM barrier WHERE user = ?1 AND kind = \(barrier: .lockStart) AND NOT \(Self.isLocked("?1"))",
+        columns: "user bytea",
+        postgres: """
+          DELETE FROM barrier s USING given g
+          WHERE s.user = g.user AND s.kind = \(barrier: .lockStart) AND NOT \(Self.isLocked("g.user"))
+          """))
+    setStart = try prepare(
+      WriteSQL(
+        given: "user bytea, since bigint, keeps bigint",
+        """
+        INSERT INTO barrier SELECT g.user, \(barrier: .lockStart), g.user, g.since, g.keeps FROM given g
+        WHERE NOT \(Self.isLocked("g.user")) ON CONFLICT DO NOTHING
+        """))
+    keepPrivate = try prepare(
+      WriteSQL(
+        given: "user bytea, target bytea",
+        """
+        INSERT INTO barrier SELECT g.user, \(barrier: .privateDeletion), g.target, 0, 0 FROM given g
+        WHERE \(Self.isLocked("g.user")) AND NOT EXISTS (
+          SELECT 1 FROM barrier d WHERE d.user = g.user AND d.kind = \(barrier: .post) AND d.target = g.target)
+        ON CONFLICT DO NOTHING
+        """))
+  }
+
+  /// Call it before the event changes the other tables.
+  func apply(_ change: Change) throws(DatabaseError) {
+    switch change.event.action {
+    case .delete(let post):
+      keepPrivate.bind(1, post.author)
+      keepPrivate.bind(2, post)
+      try keepPrivate.run()
+    case .lock:
+      clearStart.bind(1, change.event.user)
+      try clearStart.run()
+      guard change.event.isImported || change.event.keepsFollowers else { return }
+      setStart.bind(1, change.event.user)
+      setStart.bind(2, change.event.isImported ? change.arrival : change.stamp)
+      setStart.bind(3, Int64(change.event.keepsFollowers ? 1 : 0))
+      try setStart.run()
+    default: break
+    }
+  }
+}
