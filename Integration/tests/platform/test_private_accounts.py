@@ -3,9 +3,11 @@
 import contextlib
 import json
 import sqlite3
+import time
 
 import pytest
 
+from support.gateway import new_id
 from support.platform_processes import Consumer, Gateway
 from support.stream import Stream
 from support.waiting import until
@@ -62,6 +64,27 @@ def test_a_follower_asks_is_accepted_and_is_removed(gateway):
     send(gateway, "remove_follower", 7, target_id=8)
     gateway.get(f"/v1/posts/{diary}?as=8", status=404)
     assert gateway.get("/v1/users/7/requests")["requests"] == []
+
+
+def test_a_lock_keeps_the_followers_who_were_not_removed(gateway):
+    # These users share a partition, so their events keep their order.
+    owner, friend, removed, newcomer = 60, 63, 66, 69
+    for user in (friend, removed):
+        send(gateway, "follow", user, target_id=owner)
+    send(gateway, "remove_follower", owner, target_id=removed)
+    assert gateway.get(f"/v1/users/{owner}/followers")["followers"] == [friend]
+
+    streams = {user: Stream(gateway, f"/v1/stream?home={user}") for user in (friend, removed, newcomer)}
+    offer(gateway, "lock", owner, keep_followers=True)
+    offer(gateway, "follow", friend, target_id=owner)
+    offer(gateway, "follow", newcomer, target_id=owner, id=new_id(time.time() - 3600))
+    send(gateway, "post", owner, text="diary")
+    for user, stream in streams.items():
+        offer(gateway, "post", user, text="end")
+        assert ("diary" in texts_until(stream, "end")) == (user == friend)
+    assert gateway.get(f"/v1/users/{owner}/followers?as={owner}")["followers"] == [friend]
+    assert gateway.get(f"/v1/users/{newcomer}/following")["requested"] == [owner]
+    assert offer(gateway, "accept_follower", owner, 409, target_id=removed)["error"]["code"] == "no_request"
 
 
 def test_a_lock_holds_while_the_timeline_is_down(gateway, consumers):

@@ -45,6 +45,52 @@ extension World {
   #expect(try world.differences() == [])
 }
 
+@Test(arguments: Store.allCases) func aModeratorReadsPrivatePostsOnlyDuringAnotherPersonsCase(_ store: Store) throws {
+  let world = try World(store)
+  let feeds = world.reader.feeds
+  let moderator = Moderator(5)
+  func readable() throws -> Set<String> {
+    let posts = try feeds.reading(.user(1), as: moderator).posts(of: 1, as: 5, limit: 9).items
+    let decided = try feeds.decisions(about: 1, for: moderator, now: world.now, limit: 20).items.map(\.subject)
+    let subjects = try decided + world.queue(for: 5).map(\.subject)
+    let evidence: [String] = subjects.flatMap(\.evidence).map { _ in "evidence" }
+    return Set((posts + subjects.compactMap(\.post)).map(\.text) + evidence)
+  }
+  try world.add(1, .lock)
+  let post = try world.add(1, .post(text: "first"))
+  try world.add(1, .post(text: "second"))
+  try world.report(.post(post), by: 5)
+  #expect(try readable() == [])
+  for target in [Bond.Target.post(post), .user(1)] {
+    try world.decide(.impose, target, by: 5)
+    #expect(try readable() == [])
+    try world.decide(.impose, target)
+    #expect(try readable() == (target.post == nil ? ["first", "second", "evidence"] : ["first", "evidence"]))
+    try world.decide(.lift, target)
+    #expect(try readable() == [])
+  }
+  try world.report(.post(post), by: 2)
+  #expect(try readable() == ["first", "second", "evidence"])
+  try world.decide(.dismiss, .post(post))
+  #expect(try readable() == [])
+}
+
+@Test func aBlockHidesNothingFromAModeratorsSearch() throws {
+  let world = try World(.files)
+  try world.add(1, .post(text: "watches"))
+  try world.add(1, .block(5))
+  let reader = try world.reader.feeds.reading(.everybody, as: Moderator(5))
+  #expect(try reader.search("watches", as: 5, limit: 5).items.count == 1)
+  try world.add(1, .lock)
+  #expect(try reader.search("watches", as: 5, limit: 5).items.isEmpty)
+}
+
+@Test func aTakedownTellsItsAuthorWhichPostItWas() throws {
+  let world = try World(.files)
+  try world.decide(.impose, .post(world.add(1, .post(text: "watches"))))
+  #expect(try world.inbox(1).map(\.text) == ["watches"])
+}
+
 @Test func evidenceExpiresButItsReportStays() throws {
   let world = try World(.files)
   try world.add(1, .profile([.bio: "a slur"]))

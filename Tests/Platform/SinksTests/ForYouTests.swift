@@ -1,3 +1,4 @@
+import Database
 import Feeds
 import Sinks
 import Social
@@ -42,6 +43,17 @@ extension World {
   #expect(try world.forYou(9) == [posts[1]])
   try world.add(9, .unmuteThread(posts[0]))
   #expect(try Set(world.forYou(9)) == Set(posts))
+}
+
+@Test(arguments: Store.allCases) func backdatingDoesNotAgeAnAccount(_ store: Store) throws {
+  let world = try World(store)
+  var events = users(1...2).map { world.event($0, .profile([.name: "Ada"])) }
+  events[1].isImported = true
+  world.wait(hours: 6 * 24)
+  try world.send(together: events)
+  let stamps = try world.reader.view { view throws(DatabaseError) in try view.firstStamps(of: [1, 2]) }
+  #expect(stamps[1] == world.now - RecordCheck.clockTolerance)
+  #expect(stamps[2] == events[1].id.milliseconds)
 }
 
 @Test(arguments: Store.allCases) func nearAuthorsComeFirst(_ store: Store) throws {

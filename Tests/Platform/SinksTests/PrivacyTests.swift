@@ -61,6 +61,7 @@ extension World {
 
   try world.add(owner, .limitReplies(post, .nobody))
   #expect(try world.refusal(friend, .comment(last, text: "again")) == .repliesLimited)
+  #expect(try [world.post(last, as: friend)?.mayReply, world.post(last, as: owner)?.mayReply] == [false, true])
 
   try world.add(owner, .lock)
   #expect(try world.post(last) == nil)
@@ -74,6 +75,80 @@ extension World {
   #expect(try isShown() && isShown())
   try world.add(owner, .lock)
   #expect(try !isShown())
+}
+
+@Test(arguments: Store.allCases) func aThreadThatWasDeletedWhilePrivateStaysPrivate(_ store: Store) throws {
+  let world = try World(store)
+  var posts: [PostID] = []
+  for text in ["reply before", "reply during", "reply after"] {
+    posts.append(try world.add(owner, .post(text: "a")))
+    try world.add(friend, .comment(world.chain(below: posts[posts.count - 1], by: friend, depth: 2), text: text))
+  }
+  let actions: [Event.Action] = [.delete(posts[0]), .lock, .lock, .delete(posts[1]), .unlock, .delete(posts[2])]
+  try world.send(together: actions.map { world.event(owner, $0) }, at: world.start + 13_000)
+  #expect(try world.search("reply", as: stranger) == ["reply after", "reply before"])
+  #expect(try world.search("reply", as: owner).count == 3)
+  #expect(try world.differences() == [])
+}
+
+@Test(arguments: Store.allCases) func anUpgradeKeepsDeletedThreadsPrivate(_ store: Store) throws {
+  let world = try World(store)
+  try world.lockWithFriend()
+  let post = try world.add(owner, .post(text: "a"))
+  try world.add(friend, .comment(post, text: "reply"))
+  try world.add(owner, .delete(post))
+  try change(world, "DROP TABLE arrival; DROP TABLE mark_arrival; DELETE FROM barrier WHERE kind > 5")
+  #expect(try world.differences() == [])
+  try world.add(owner, .unlock)
+  #expect(try world.search("reply", as: stranger) == [])
+  #expect(try world.search("reply", as: friend) == ["reply"])
+}
+
+@Test(arguments: Store.allCases) func recordsWithoutAGatewayStampKeepTheirOrder(_ store: Store) throws {
+  let world = try World(store)
+  let late = [world.event(owner, .unlock), world.event(owner, .acceptFollower(friend))]
+  try world.lockWithFriend()
+  let post = try world.add(owner, .post(text: "a"))
+  try world.add(owner, .removeFollower(friend))
+  try world.add(friend, .follow(owner))
+  try world.send(together: late)
+  #expect(try world.post(post, as: friend) == nil, "a rebuild shows nothing that release 0.5 hid")
+}
+
+@Test(arguments: Store.allCases, [false, true])
+func aLockDoesNotKeepABackdatedFollow(_ store: Store, isImported: Bool) throws {
+  let world = try World(store)
+  var backdated = world.event(stranger, .follow(owner))
+  backdated.isImported = isImported
+  try world.add(friend, .follow(owner))
+  var lock = world.event(owner, .lock)
+  lock.keepsFollowers = true
+  try world.send(lock)
+  try world.add(friend, .comment(world.add(owner, .post(text: "diary")), text: "dear diary"))
+  try world.send(backdated)
+  #expect(try world.search("diary", as: friend) == ["dear diary", "diary"])
+  #expect(try world.search("diary", as: stranger) == [])
+  #expect(try world.reader.feeds.profile(of: owner)?.followers == 1)
+}
+
+@Test(arguments: Store.allCases) func anImportedLockExcludesOnlyLaterReplies(_ store: Store) throws {
+  let world = try World(store)
+  var lock = Event(id: EventID(atLeast: 0), user: owner, .lock)
+  lock.isImported = true
+  let post = try world.add(owner, .post(text: "a"))
+  for text in ["reply before", "reply after"] {
+    try world.add(stranger, .comment(post, text: text))
+    try world.send(lock)
+  }
+  #expect(try world.search("reply", as: owner) == ["reply before"])
+}
+
+@Test(arguments: Store.allCases) func aPrivateShareNotifiesOnlyFollowers(_ store: Store) throws {
+  let world = try World(store)
+  try world.lockWithFriend()
+  for author in [friend, stranger] { try world.add(owner, .share(world.add(author, .post(text: "a")))) }
+  #expect(try world.inbox(friend).map(\.kind) == [.share, .followAccepted])
+  #expect(try world.inbox(stranger) == [])
 }
 
 @Test func privateThreadsMakeNoTrend() throws {

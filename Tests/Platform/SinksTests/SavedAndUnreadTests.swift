@@ -48,6 +48,35 @@ import Visibility
   #expect(try badge() == "1", "the follows are one entry")
 }
 
+@Test(arguments: Store.allCases) func aLateEventIsUnreadUntilTheNextMark(_ store: Store) throws {
+  let world = try World(store)
+  let post = try world.add(1, .post(text: "a"))
+  let actions: [Event.Action] = [.like(post), .comment(post, text: "b"), .follow(1), .post(text: "@1")]
+  let late = actions.map { world.event(2, $0) }
+  try world.send(
+    together: users(3...20).flatMap { [world.event($0, .like(post)), world.event($0, .post(text: "@1"))] })
+  let newest = world.now
+  for event in late {
+    try world.add(1, .markRead(until: newest))
+    #expect(try world.reader.feeds.unread(of: 1).count == 0)
+    try world.send(together: [event], at: world.now + 1)
+    #expect(try world.reader.feeds.unread(of: 1).count == 1)
+  }
+}
+
+@Test(arguments: Store.allCases) func aRepeatedRequestIsUnreadOnlyAfterADecline(_ store: Store) throws {
+  let world = try World(store)
+  try world.add(1, .lock)
+  try world.add(2, .follow(1))
+  try world.add(1, .markRead(until: nil))
+  world.wait(hours: 24)
+  try world.add(2, .follow(1))
+  #expect(try world.reader.feeds.unread(of: 1).count == 0)
+  try world.add(1, .removeFollower(2))
+  try world.add(2, .follow(1))
+  #expect(try world.reader.feeds.unread(of: 1).count == 1)
+}
+
 @Test(arguments: Store.allCases) func anAnsweredRequestIsNoLongerOpenInTheInbox(_ store: Store) throws {
   let world = try World(store)
   func inbox() throws -> [String] {

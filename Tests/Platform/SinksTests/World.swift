@@ -57,12 +57,12 @@ final class World {
   }
 
   /// Each sink gets them in one batch.
-  func send(together events: [Event]) throws {
+  func send(together events: [Event], at time: Int64? = nil) throws {
     var names: Set<PartitionName> = []
     for event in events {
       let route = event.route(MemoryLog.counts)
       let name = names.insert(PartitionName(route.topic, route.partition)).memberAfterInsert
-      log.append(event.json, timestamp: now, to: name)
+      log.append(event.json, timestamp: time ?? now, to: name)
     }
     for (sink, writer) in writers {
       var batch: [PartitionName: [LogRecord]] = [:]
