@@ -26,7 +26,7 @@ def test_the_guides_commands_have_their_effects(start_cluster):
     assert "lag 1" in paste(reset, describe)
     assert "60000" in paste(configure, "streamsocial groups config readers")
     paste(delete)
-    assert "readers" not in paste("streamsocial groups list")
+    assert json.loads(paste("streamsocial groups list --output json")) == []
 
     paste(*blocks("guides/retention.md", "sh"))
     assert "86400000" in paste("streamsocial topics describe posts")
