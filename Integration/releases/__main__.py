@@ -7,9 +7,10 @@ import tempfile
 import time
 from collections.abc import Callable
 
+from support.cluster import if_supported
 from support.ports import Ports
 
-from . import command_line, outputs, stored, stored_bucket, two_regions
+from . import command_line, outputs, stored, stored_bucket, stored_node, two_regions
 from .build import Build
 
 RECORDED = pathlib.Path(__file__).resolve().parent.parent / "recorded"
@@ -64,6 +65,8 @@ def main() -> None:
             two_regions.record(programs, fresh().directory.parent, folder / "two-regions.tar.xz")
         if fresh().has_command("restore") and is_missing("bucket.tar.xz"):
             stored_bucket.record(programs, fresh().directory.parent, folder / "bucket.tar.xz")
+        if if_supported(programs / "streamsocial", "--no-sync") and is_missing("node.tar.xz"):
+            stored_node.record(programs, fresh().directory.parent, folder / "node.tar.xz")
         if is_missing("outputs.txt"):
             # What only one of two runs shows is chance, and no promise.
             lines = steady_outputs(fresh()) & steady_outputs(fresh()) | outputs.demo(fresh()) & outputs.demo(fresh())

@@ -5,6 +5,7 @@ import hashlib
 import json
 import pathlib
 import tarfile
+import time
 from collections.abc import Iterable
 from typing import Any
 
@@ -84,6 +85,10 @@ def contains(present: Any, old: Any) -> bool:
 
 
 def wrong_answers(build: Build, expected: Any) -> dict[str, Any]:
+    # A report's evidence expires 30 days after the recording.
+    for case in expected["answers"].get("/v1/moderation/queue", {}).get("queue", []):
+        if any(evidence["until"] / 1000 < time.time() + 3600 for evidence in case.get("evidence", [])):
+            del case["evidence"]
     answers = {target: answer(build.gateway_port, target) for target in expected["answers"]}
     return {target: found for target, found in answers.items() if not contains(found, expected["answers"][target])}
 
@@ -127,7 +132,30 @@ def fill_platform(build: Build) -> list[str]:
     ]
     sent = ask(build.gateway_port, "POST", "/v1/events", events)
     assert sent.status == 200, sent.body
-    return questions + QUESTIONS_ON_THE_PAST + (moderate_and_erase(build) if build.has_command("erase") else [])
+    questions += QUESTIONS_ON_THE_PAST + (moderate_and_erase(build) if build.has_command("erase") else [])
+    has_private_accounts = b"accept_follower" in ask(build.gateway_port, "GET", "/v1/openapi.json").body
+    return questions + (lock_an_account(build) if has_private_accounts else [])
+
+
+def lock_an_account(build: Build) -> list[str]:
+    """User 61 is private. 62 is accepted, 63 waits, and 64 was removed. Returns the questions that show it."""
+    send = functools.partial(send_event, build)
+    send("lock", 61)
+    private, public = send("post", 61, text="Only for friends"), send("post", 62, text="No replies, please")
+    for user in (62, 63, 64):
+        send("follow", user, target_id=61)
+    wait_for(lambda: has_whole_log(build), "the consumers have read the requests")
+    for user in (62, 64):
+        send("accept_follower", 61, target_id=user)
+    wait_for(lambda: has_whole_log(build), "the consumers have read the acceptances")
+    send("comment", 62, post_id=private, text="Among friends")
+    send("remove_follower", 61, target_id=64)
+    send("mute_thread", 61, post_id=private)
+    send("limit_replies", 62, post_id=public, repliers="nobody")
+    pages = ("/v1/users/61/posts?as={}", "/v1/users/{}/timeline", "/v1/search?q=friends&as={}")
+    views = [page.format(user) for page in pages for user in (62, 63, 64)]
+    threads = [f"/v1/posts/{post}/thread?as=62" for post in (private, public)]
+    return [*views, *threads, "/v1/users/61/requests", "/v1/users/61/followers?as=61"]
 
 
 def moderate_and_erase(build: Build) -> list[str]:

@@ -108,7 +108,7 @@ class Cluster:
             raise CommandFailed([str(word) for word in words], process)
         return process
 
-    def up(self):
+    def up(self, waits: bool = True):
         """Starts the cluster with exactly the present `options` and `properties`, and none that it has saved."""
         if self.engine == "kafka" and not self.kafka_metrics:
             self.environment["KAFKA_HOME"] = str(kafka_without_agent(self.directory.with_name("kafka-home")))
@@ -121,7 +121,8 @@ class Cluster:
             words += ["--broker-property", line]
         try:
             self.command(*words, limit=180)
-            self.wait_until_healthy()
+            if waits:
+                self.wait_until_healthy()
         except BaseException:
             self.down()
             raise

@@ -48,7 +48,6 @@ def lose_and_restore(cluster):
 
 
 def check_and_continue(cluster, expected):
-    cluster.up()
     found = contents(cluster)
     assert contains(found, expected), found
     for topic, settings in TOPICS.items():
@@ -68,6 +67,11 @@ def check_old_and_new_records(cluster, expected):
 
 def test_the_node_continues_its_backup(recorded):
     cluster, expected = recorded
+    cluster.up(waits=False)
+    # From 0.5 on, an unpacked directory is recognized as a clone, which must claim the bucket.
+    if list(cluster.directory.parent.glob("objects/*/owner")):
+        output(cluster, "bucket", "claim", "--set-aside")
+    cluster.wait_until_healthy()
     check_and_continue(cluster, expected)
     cluster.down()
     lose_and_restore(cluster)
@@ -78,4 +82,5 @@ def test_the_node_continues_its_backup(recorded):
 def test_the_bucket_alone_restores_everything(recorded):
     cluster, expected = recorded
     lose_and_restore(cluster)
+    cluster.up()
     check_and_continue(cluster, expected)
