@@ -49,6 +49,10 @@ import Testing
     #expect(try effects(log, isr: []).isEmpty)
   }
 
+  @Test func aFollowerWithNewDamageStillFetchesItsHoles() throws {
+    #expect(try effects(LogCondition(hasHoles: true, hasNewDamage: true), isr: [2]) == [.beginMending])
+  }
+
   @Test func doubtfulRecordsAreCutOnlyIfAnotherBrokerLeads() throws {
     let log = LogCondition(hasLostItsEnd: true, doubtfulFrom: Offset(7))
     #expect(try effects(log, isr: [2]) == [.truncate(to: Offset(7)), .beginMending])

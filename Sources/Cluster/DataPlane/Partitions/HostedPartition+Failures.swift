@@ -8,13 +8,13 @@ import Redundancy
 extension HostedPartition {
   /// The log could not be read or written. If the disk has failed, the whole node stops, because it has only one log
   /// directory. Others take over, and after a restart the node copies its records again.
-  package func storageFailed(_ error: LogError) {
+  package func storageFailed(_ error: LogError, foundBy finder: DamagedLog.Finder = .consumer) {
     if case .file(let failure) = error, failure.kind == .tooManyOpenFiles, !log.hasFailed {
       // The disk is fine, and nothing was written. The client gets an error and retries.
       return data.log.warn("too many open files", "partition=\(name) reason=\"\(failure)\"")
     }
     if case .damaged(let segment, let position, _) = error {
-      _ = confirmDamage(by: .consumer) { () throws(LogError) in
+      _ = confirmDamage(by: finder) { () throws(LogError) in
         try log.confirmDamage(segment: Offset(segment), position: position)
       }
       return data.log.error("log cannot be read", "partition=\(name) reason=\"\(error)\"")

@@ -16,7 +16,7 @@ import Primitives
 /// | has new damage, found by upkeep | all replicas are in sync, and there are others | restart |
 /// | has new damage, found by a consumer | others are in sync | restart |
 /// | has new damage, found by a follower | there are other replicas | restart |
-/// | has new damage | | none yet |
+/// | has new damage, but no holes | | none yet |
 /// | has holes | this replica and others are in sync | restart |
 /// | has holes | only this replica is in sync, but there are others | it leads, and nobody reads past a hole |
 /// | has holes | there is no other replica | complete once the backup was searched; the rest is lost |
@@ -109,7 +109,9 @@ package struct DamagedLog {
         case .consumer: hasOthersInSync
         case .follower: hasOtherReplicas
         }
-      return restarts || !hasOtherReplicas ? [.restart(isUnclean: false)] : []
+      if restarts || !hasOtherReplicas { return [.restart(isUnclean: false)] }
+      // A follower that did not fetch its holes would join the ISR without their records.
+      guard log.hasHoles else { return [] }
     }
     var effects: [Effect] = log.hasLostItsEnd && isInSync ? [.forgetLostEnd] : []
     guard log.hasHoles || log.doubtfulFrom != nil else { return effects }

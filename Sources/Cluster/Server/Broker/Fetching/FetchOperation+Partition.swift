@@ -146,8 +146,10 @@ extension FetchOperation {
       } catch .offsetOutOfRange {
         fail(&answer, .offsetOutOfRange)
       } catch .damaged(let segment, let position, let reason) {
-        partition.storageFailed(.damaged(segment: segment, position: position, reason: reason))
-        fail(&answer, partition.hasOtherReplicas ? .kafkaStorageError : .corruptMessage)
+        partition.storageFailed(
+          .damaged(segment: segment, position: position, reason: reason),
+          foundBy: session.isFollower ? .follower : .consumer)
+        fail(&answer, .kafkaStorageError)
       } catch {
         partition.storageFailed(error)
         fail(&answer, .kafkaStorageError)

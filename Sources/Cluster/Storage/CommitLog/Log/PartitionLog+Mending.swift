@@ -105,7 +105,8 @@ extension PartitionLog {
 
   func writeDamage() throws(LogError) {
     if damaged.isEmpty { isMending = false }
-    try DamageNote(directory: directory, fileSystem: fileSystem).write(damaged)
+    let marks = damagedSegments.map { $0.lowerBound..<$0.lowerBound }
+    try DamageNote(directory: directory, fileSystem: fileSystem).write(damaged + marks)
   }
 
   /// Adds the leader's batches to a gap. A batch after the gap shows that the gap is complete. Such batches are

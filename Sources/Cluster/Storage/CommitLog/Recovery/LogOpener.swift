@@ -197,7 +197,10 @@ final class LogOpener {
     for (segment, next) in zip(segments, segments.dropFirst().map(\.baseOffset)) {
       guard noted.contains(where: { $0.lowerBound < next && $0.upperBound > segment.baseOffset }) else { continue }
       let start = try segment.nextOffset().next
-      if start < next, noted.contains(where: { $0.overlaps(start..<next) }) { holes.append(start..<next) }
+      guard start < next, noted.contains(where: { $0.overlaps(start..<next) }) else { continue }
+      holes.append(start..<next)
+      // An index that still names the missing batches would look like new damage.
+      try segment.sealIndexes()
     }
     try damage.write(holes)
     return holes
