@@ -111,8 +111,8 @@ package struct TimelineView {
 
   /// Without a limit in each branch, PostgreSQL reads all comments of the post.
   private static let commentsQuery = """
-    SELECT * FROM (
-      SELECT user, id FROM post WHERE about = ?1 AND id < ?2 AND kind = \(post: .comment) ORDER BY id DESC LIMIT ?3) c
+    SELECT * FROM (SELECT user, id FROM post WHERE about = ?1 AND id < ?2 AND kind = \(post: .comment)
+      ORDER BY id DESC LIMIT ?3) c
     UNION ALL SELECT * FROM (SELECT user, id FROM stub_row WHERE about = ?1 AND id < ?2 ORDER BY id DESC LIMIT ?3) s
     ORDER BY id DESC LIMIT ?3
     """
