@@ -1,0 +1,301 @@
+"""A model-based test of `up`: random sequences of real commands and accidents never lose a record silently.
+
+UP_SEQUENCES sets the number of sequences, and UP_SEED chooses other ones. A failure prints its steps.
+"""
+
+import copy
+import dataclasses
+import json
+import os
+import pathlib
+import shutil
+import signal
+import sys
+import tempfile
+import time
+
+import hypothesis
+import pytest
+from hypothesis import strategies
+from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule, run_state_machine_as_test
+
+from releases.stored_bucket import await_backup
+from support import bucket as store
+from support.cluster import Cluster
+from support.commands import ok
+from support.disk_search import places
+from support.gateway import GatewayClient, post
+from support.paths import PROGRAM
+from support.waiting import until
+
+pytestmark = [
+    pytest.mark.long,
+    pytest.mark.embedded_only,
+    pytest.mark.skipif(not store.MINIO.exists(), reason=f"skipped: {store.MINIO_MISSING}"),
+]
+SEQUENCES, SEED = int(os.environ.get("UP_SEQUENCES", 3)), int(os.environ.get("UP_SEED", 1))
+# Each test has only a few, so that it ends within pytest's timeout, and several can run in parallel.
+SEQUENCES_PER_TEST = 5
+PROPERTIES = {
+    # The records are a month old, so they depend on this.
+    "log.retention.ms": "-1",
+    "log.retention.check.interval.ms": "300",
+    "offsets.topic.num.partitions": "1",
+    "streamsocial.backup.interval.ms": "500",
+}
+VARIED = ["message.max.bytes", "log.segment.bytes"]
+CHANGES = strategies.dictionaries(
+    strategies.sampled_from(VARIED), strategies.sampled_from(["2000000", "3000000", None])
+)
+
+
+@dataclasses.dataclass
+class Model:
+    """What a data directory must contain."""
+
+    properties: dict[str, str]
+    records: list[str] = dataclasses.field(default_factory=list)
+    # The offsets of the records whose only replica was corrupted.
+    at_risk: set[int] = dataclasses.field(default_factory=set)
+    has_erased: bool = False
+
+
+def as_options(changes):
+    """None removes a property."""
+    pairs = [
+        ("--broker-property", f"{name}={value}") if value else ("--unset", name) for name, value in changes.items()
+    ]
+    return [word for pair in pairs for word in pair]
+
+
+class Operator(RuleBasedStateMachine):
+    """Each rule first starts or stops the cluster as it needs, and each start compares the cluster with the model."""
+
+    def __init__(self, scratch, buckets):
+        super().__init__()
+        self.folder = pathlib.Path(tempfile.mkdtemp(dir=scratch))
+        self.buckets = buckets
+        self.cluster = self.bucket = self.archive = None
+        self.is_running = False
+
+    @initialize(brokers=strategies.sampled_from([1, 1, 1, 3]), has_bucket=strategies.booleans())
+    def create(self, brokers, has_bucket):
+        self.cluster = Cluster(self.new_place(), brokers=brokers)
+        self.model = Model(dict(PROPERTIES))
+        if has_bucket:
+            self.bucket = next(self.buckets)
+            self.model.properties |= dict(line.split("=", 1) for line in self.bucket.properties())
+        self.up(*self.founding_options())
+        self.command("topics", "create", "posts", "--partitions", 1)
+        self.write()
+
+    def teardown(self):
+        if not self.cluster:
+            return
+        try:
+            if not sys.exception():
+                if self.is_running:
+                    self.check()
+                self.start()
+                self.cluster.family.end()
+                shutil.rmtree(self.folder)
+        finally:
+            self.cluster.family.end()
+            self.cluster.ports.release()
+
+    @rule()
+    def write(self):
+        self.start()
+        value = f"record-{len(self.model.records):03}"
+        line = json.dumps({"value": value, "timestamp": int(time.time() - 30 * 86_400) * 1000})
+        ok(PROGRAM, "produce", "posts", "--data-dir", self.cluster.directory, given=line + "\n")
+        self.model.records.append(value)
+
+    @rule()
+    def down(self):
+        self.command("down")
+        self.await_end()
+
+    @rule(changes=CHANGES)
+    def restart(self, changes):
+        self.down()
+        self.model.properties = {name: value for name, value in (self.model.properties | changes).items() if value}
+        self.start(*as_options(changes))
+
+    @rule()
+    def up_is_refused(self):
+        said = self.command("up", "--detach", *as_options({"log.retention.ms": "soon"}), code=1).stderr
+        assert ("already running" if self.is_running else "not saved") in said
+
+    @rule(victim=strategies.sampled_from(["broker", "supervisor", "all"]))
+    def kill(self, victim):
+        self.write()
+        if victim == "broker":
+            self.command("kill", 1)
+            self.cluster.wait_until_healthy()
+            return
+        if victim == "supervisor":
+            os.kill(int((self.cluster.directory / "supervisor.pid").read_text()), signal.SIGKILL)
+        else:
+            self.cluster.family.end()
+        self.await_end()
+
+    @precondition(lambda self: len(self.cluster.founders) == 1)
+    @rule(is_last=strategies.booleans())
+    def corrupt_a_record(self, is_last):
+        self.write()
+        offset = len(self.model.records) - 1
+        if not is_last:
+            self.write()
+        self.down()
+        value = self.model.records[offset].encode()
+        for segment in self.cluster.log_directory(1).glob("posts-0/*.log"):
+            segment.write_bytes(segment.read_bytes().replace(value, value.capitalize()))
+        self.model.at_risk.add(offset)
+        self.start()
+
+    @rule()
+    def move(self):
+        old = self.cluster.directory
+        self.cluster.directory = old.rename(self.new_place())
+        self.await_end()
+        assert not old.exists()
+
+    @rule()
+    def copy(self):
+        """Continues on a copy, and keeps the original as an archive."""
+        if self.is_running:
+            self.down()
+        self.archive = self.cluster.directory, copy.deepcopy(self.model)
+        without_sockets = shutil.ignore_patterns("*.sock")
+        self.cluster.directory = shutil.copytree(self.cluster.directory, self.new_place(), ignore=without_sockets)
+        self.claim_bucket()
+
+    @precondition(lambda self: self.archive and not self.bucket)
+    @rule()
+    def restore_archive_without_down(self):
+        self.write()
+        (directory, model), place = self.archive, self.cluster.directory
+        self.archive = place.rename(self.new_place()), self.model
+        directory.rename(place)
+        self.model = model
+        self.await_end()
+
+    @rule()
+    def unmount_disks(self):
+        self.down()
+        disks = {place: place.rename(self.new_place()) for place in self.log_directories()}
+        assert "is missing" in self.command("up", "--detach", code=1).stderr
+        for place, disk in disks.items():
+            disk.rename(place)
+
+    @precondition(lambda self: self.bucket)
+    @rule(loses_machine=strategies.booleans())
+    def restore_from_bucket(self, loses_machine):
+        self.write()
+        await_backup(self.cluster)
+        self.cluster.family.end()
+        self.await_end()
+        for lost in [self.cluster.directory] if loses_machine else self.log_directories():
+            shutil.rmtree(lost)
+        self.command("restore", *(self.founding_options() if loses_machine else []))
+        self.start()
+
+    @precondition(lambda self: not self.model.has_erased and len(self.cluster.founders) == 1)
+    @rule()
+    def erase(self):
+        self.down()
+        self.up(gateway_port=self.cluster.ports.gateway)
+        gateway = GatewayClient(self.cluster.ports.gateway)
+        regretted = gateway.post(post(7, "regretted"))["post_id"]
+        gateway.post({"type": "delete", "user_id": 7, "post_id": regretted})
+        kept = gateway.post(post(7, "cherished"))["post_id"]
+        until(lambda: gateway.ask("GET", f"/v1/posts/{kept}")[0] == 200, 60, "the results have the posts", every=0.3)
+        assert self.command("erase", "--now").stdout.endswith(" is erased.\n")
+        assert not (self.bucket and self.bucket.holders(b"regretted"))
+        self.model.has_erased = True
+        self.down()
+
+    def check(self):
+        """The oracle. Commands that may refuse are checked where they run."""
+        values = self.values("posts").split()
+        assert values == [value for value in self.model.records if value in values]
+        missing = {offset for offset, value in enumerate(self.model.records) if value not in values}
+        assert missing <= self.model.at_risk
+        if missing:
+            until(lambda: missing <= self.reported_losses(), 60, f"status names the offsets {missing}", every=0.3)
+        for directory in self.log_directories():
+            lines = directory.with_name("server.properties").read_text().splitlines()
+            found = dict(line.partition("=")[::2] for line in lines)
+            for name in [*self.model.properties, *VARIED]:
+                assert found.get(name) == self.model.properties.get(name), name
+        if self.model.has_erased:
+            assert "cherished" in self.values("user-actions-history") + self.values("user-actions")
+            assert places(["regretted"], self.cluster.directory) == {}
+
+    def reported_losses(self):
+        losses = [loss for loss in self.cluster.status()["data_loss"] if loss["topic"] == "posts"]
+        return {offset for loss in losses for offset in range(loss["first_offset"], loss["last_offset"] + 1)}
+
+    def start(self, *options):
+        if not self.is_running:
+            self.up(*options)
+            self.check()
+
+    def up(self, *options, gateway_port=0):
+        self.command("up", "--detach", "--dashboard-port", 0, "--gateway-port", gateway_port, *options)
+        self.is_running = True
+
+    def claim_bucket(self):
+        if self.bucket:
+            self.start()
+            self.command("bucket", "claim", "--set-aside")
+
+    def await_end(self):
+        until(lambda: not self.cluster.family.process_ids(), 60, "all processes have ended", every=0.1)
+        self.is_running = False
+
+    def command(self, *words, code=0):
+        return self.cluster.command(*words, "--data-dir", self.cluster.directory, expected=(code,))
+
+    def values(self, topic):
+        """kcat verifies no checksums, and reconnects when a broker restarts to repair its log."""
+        return ok("kcat", "-CEqe", "-X", "fetch.wait.max.ms=10", "-b", self.cluster.bootstrap, "-t", topic).text
+
+    def founding_options(self):
+        return [
+            "--port",
+            self.cluster.port,
+            "--brokers",
+            len(self.cluster.founders),
+            *as_options(self.model.properties),
+        ]
+
+    def log_directories(self):
+        return [self.cluster.log_directory(broker) for broker in self.cluster.founders]
+
+    def new_place(self):
+        return pathlib.Path(tempfile.mkdtemp(dir=self.folder)) / "cluster"
+
+
+@pytest.fixture(scope="module")
+def buckets():
+    with store.minio() as buckets:
+        yield buckets
+
+
+@pytest.mark.parametrize("first", range(0, SEQUENCES, SEQUENCES_PER_TEST))
+def test_no_sequence_loses_a_record_silently(first, tmp_path, buckets):
+    hypothesis.configuration.set_hypothesis_home_dir(tmp_path / "hypothesis")
+    settings = hypothesis.settings(
+        # Hypothesis begins with the same minimal sequence for every seed, so that one does not count.
+        max_examples=min(SEQUENCES_PER_TEST, SEQUENCES - first) + 1,
+        stateful_step_count=7,
+        phases=[hypothesis.Phase.generate],
+        suppress_health_check=list(hypothesis.HealthCheck),
+        verbosity=hypothesis.Verbosity.verbose,
+        deadline=None,
+        database=None,
+    )
+    operator = hypothesis.seed(f"{SEED}-{first}")(lambda: Operator(tmp_path, buckets))
+    run_state_machine_as_test(operator, settings=settings)
