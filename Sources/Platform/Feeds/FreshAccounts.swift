@@ -9,6 +9,7 @@ struct FreshAccounts {
   private static let followerCount = 24
 
   private let feed: Feed
+  private let now: Int64
   /// An account that began after this time is fresh.
   private let cutoff: Int64
 
@@ -18,6 +19,7 @@ struct FreshAccounts {
     let sample = stride(from: 0, to: candidates.count, by: step).map { candidates[$0] }
     let first = try feed.view.firstStamps(of: feed.view.firstAuthors() + sample).values.min() ?? now
     self.feed = feed
+    self.now = now
     cutoff = now - Standing.freshMilliseconds(oldest: max(0, now - first))
   }
 
@@ -29,6 +31,12 @@ struct FreshAccounts {
     // The order of a list must not reveal a private account's follows.
     let vouching = Set(present).subtracting(try feed.view.locked(among: present))
     return Set(zip(fresh, followers).filter { vouching.isDisjoint(with: $0.1) }.map { $0.0 })
+  }
+
+  /// Orders fresh accounts, for when there are too few others. Ages within the same power of two keep their order.
+  func oldestFirst(_ all: [Recommendation]) throws(DatabaseError) -> [Recommendation] {
+    let youth = try feed.view.firstStamps(of: all.map(\.user)).mapValues { max(0, now - $0).leadingZeroBitCount }
+    return all.sorted { youth[$0.user, default: .max] < youth[$1.user, default: .max] }
   }
 
   private func established(among users: [UserID]) throws(DatabaseError) -> [UserID] {

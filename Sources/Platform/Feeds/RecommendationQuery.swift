@@ -98,7 +98,8 @@ private struct RecommendationQuery {
     try offer(ranked)
     if flaw("only the model finds strangers") { return found }
     if found.count < limit { try offer(strangers()) }
-    return Array((found + deferred).prefix(limit))
+    if found.count < limit, let fresh { found += try fresh.oldestFirst(deferred) }
+    return Array(found.prefix(limit))
   }
 
   /// Friends of friends and followers, for a user whose surroundings are newer than the model, or private.

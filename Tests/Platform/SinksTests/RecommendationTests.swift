@@ -55,6 +55,11 @@ func freshAccountsThatFollowEachOtherComeLast(_ store: Store, isTrained: Bool) t
   #expect(try firstTen().isDisjoint(with: ring))
   try world.add(1, .follow(105))
   #expect(try firstTen().intersection(ring) == [105], "an established account can vouch for a newcomer")
+  var ancient = world.event(500, .post(text: "years ago"))
+  ancient.id = EventID(atLeast: world.start / 2)
+  ancient.isImported = true
+  try world.send(ancient)
+  #expect(try firstTen().isDisjoint(with: ring), "beside one ancient account all are fresh, but some are older")
 }
 
 @Test(arguments: Store.allCases) func dormantAccountsAndRemovedFollowersAreNotOffered(_ store: Store) throws {
