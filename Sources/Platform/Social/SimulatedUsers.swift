@@ -18,7 +18,8 @@ package enum SimulatedUsers: String, CaseIterable, Sendable {
 extension Event {
   /// False for an event of `Traffic`, and for the web app's local user and sample users.
   package var isOfRealUser: Bool {
-    if isImported { return true }
+    // The gateway marks the bookmark that it derives from a `save` as imported.
+    if isImported, type != .bookmark { return true }
     if user == .nobody || user.number == Traffic.pageUser || user.name.hasPrefix("sample-") { return false }
     // A run is named by its start, so its ids repeat their own time in the bits that are otherwise random.
     let time = id.milliseconds
