@@ -18,7 +18,8 @@ private func size(of path: String, on bench: JournalBench) throws -> Int {
   let bench = try JournalBench()
   let logs = try (0..<100).map { try bench.makeLog($0) }
   for log in logs { try log.add("first") }
-  bench.run()
+  // The first tick also fsyncs a checkpoint file.
+  bench.run(milliseconds: 60)
 
   let before = bench.disk.syncCount
   for log in logs { try log.add("second") }
