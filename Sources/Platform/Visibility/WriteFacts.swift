@@ -15,6 +15,8 @@ public struct WriteFacts: Sendable {
   private(set) var renames: [UserID: Int64] = [:]
   /// False if the results could not be read.
   package var hasStoredFacts = false
+  /// The new events that change access and that consumers will drop as duplicates, by user and id.
+  package var retries: Set<PostID> = []
   /// For each new event that does not change access, the stamp of the stored value that it overwrites.
   package var overwrittenStamps: [EventID: Int64] = [:]
   /// The last changes of each bond that `learn` has seen, in order.
@@ -70,7 +72,7 @@ public struct WriteFacts: Sendable {
     for sanction in Self.sanctionable(in: event).flatMap(Sanction.all) {
       if let state = recent.relations.sanctions[sanction] { relations.learn(sanction, state) }
     }
-    if recent.learned.contains(event.postID) { stored.insert(event.id) }
+    if recent.learned.contains(event.postID) { retries.insert(event.postID) }
     replay(event.relatedBonds, from: recent)
     adoptAudience(recent, for: event)
     for post in posts(above: event) {

@@ -28,7 +28,7 @@ extension TimelineView {
     let repeats = changes.filter { $0.type != .follow || Bond.of($0).flatMap { found.relations.bonds[$0.bond] } != nil }
     if repeats.isEmpty { return }
     for (event, digest) in zip(repeats, try rows.firstDigests(forIDsOf: repeats)) where digest != nil {
-      facts.stored.insert(event.id)
+      facts.retries.insert(event.postID)
     }
   }
 

@@ -47,7 +47,7 @@ extension WriteFacts {
 
   /// `now` is the timestamp of the event's record.
   package func placement(of event: Event, now: Int64) -> Placement {
-    if event.isImported || stored.contains(event.id) { return .unchanged }
+    if event.isImported || retries.contains(event.postID) { return .unchanged }
     guard event.changesAccess else {
       // A stamp in the future was assigned before the clock was set back. Of equal stamps, the later record wins.
       guard let newest = overwrittenStamps[event.id], newest > now else { return .unchanged }

@@ -27,11 +27,12 @@ extension WriteFacts {
 
   /// Why a new event is refused. The present decides, because a client can put any time into an id.
   public func objection(to event: Event) -> Objection? {
-    let mayBeRetry = event.type == .post || event.changesAccess || Reaction(event, at: 0) != nil
+    let mayBeRetry = event.type == .post || Reaction(event, at: 0) != nil
     if event.isImported || mayBeRetry && stored.contains(event.id) { return nil }
     var isSuspended = relations.isSuspended(event.initiator)
     if flaw("a suspended user may write") { isSuspended = false }
     if event.needsGoodStanding, isSuspended { return .suspended }
+    if retries.contains(event.postID) { return nil }
     switch event.action {
     case .comment(let post, _), .edit(let post, _), .like(let post), .share(let post):
       return objection(to: event, about: post) ?? objectionOfOwner(to: event, about: post)
