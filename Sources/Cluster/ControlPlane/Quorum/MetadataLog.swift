@@ -200,7 +200,10 @@ package final class MetadataLog: RaftLog {
   }
 
   /// Notes that the log lacks nothing. The next opening reports no damage, whatever was synced before.
-  package func declareComplete() throws(LogError) { try syncedMark?.write(log.logEndOffset, isDurable: true) }
+  package func declareComplete() throws(LogError) {
+    try log.flush()
+    try syncedMark?.write(log.logEndOffset, isDurable: true)
+  }
 
   package func close() {
     try? log.close(clean: true)
