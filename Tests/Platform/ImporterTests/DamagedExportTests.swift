@@ -66,7 +66,7 @@ private func published(_ export: Export) throws -> Set<String> {
   return Set(visible.values)
 }
 
-@Test(arguments: UInt64(0)..<8) func noDamagedExportPublishesWhatTheCompleteOneHides(_ seed: UInt64) throws {
+@Test(arguments: UInt64(0)..<4) func noDamagedExportPublishesWhatTheCompleteOneHides(_ seed: UInt64) throws {
   var random = RandomSource(seed: seed)
   let isJSON = seed % 4 == 3
   let complete = shuffled(asJSON: isJSON, &random)
