@@ -145,8 +145,9 @@ class Tour:
         if not self.build.has_platform:
             return set()
         post = {"type": "post", "user_id": 1, "text": "#rain"}
-        self.post_id = ask(self.ports["gateway"], "POST", "/v1/events", post).json["post_id"]
-        events: list[dict[str, object]] = [{**post, "user_id": user} for user in range(2, 9)]
+        self.post_id = stored.send_event(self.build, "post", 1, text="#rain")
+        # Grace has a profile, and is recommended only with a recent post.
+        events: list[dict[str, object]] = [{**post, "user_id": user} for user in (*range(2, 9), "grace")]
         events += [{"type": "follow", "user_id": user, "target_id": user + 1} for user in (1, 2)]
         events += [{**post, "type": kind, "user_id": 2, "post_id": self.post_id} for kind in ("comment", "share")]
         seen = self.request("gateway", "POST /v1/events", post)
