@@ -88,20 +88,19 @@ public final class LocalCluster: LocalService {
       try await launchNodes()
       try firstStart.finish()
     } catch {
-      let isRolledBack = saved == previous ? false : await rollBack(to: previous)
+      if saved != previous { await rollBack(to: previous) }
       await stop()
-      throw isRolledBack ? ClusterError(error.kind, "\(error)\nThe changes to the options were not saved.") : error
+      throw error
     }
   }
 
   /// Keeps an invalid option from breaking the next start, and the commands that read `server.properties`.
-  private func rollBack(to previous: SavedOptions) async -> Bool {
+  private func rollBack(to previous: SavedOptions) async {
     let nodes = options.nodes.compactMap { managed($0.id) }
     await ManagedProcess.end(nodes)
-    guard directoryError == nil, (try? OptionsFile(of: options).write(previous)) != nil else { return false }
+    guard directoryError == nil, (try? OptionsFile(of: options).write(previous)) != nil else { return }
     layout.withLock { $0.brokerProperties = previous.brokerProperties }
     if FirstStart(of: options).hasData { for node in nodes { try? await node.program.prepare() } }
-    return true
   }
 
   private func launchNodes() async throws(ClusterError) {

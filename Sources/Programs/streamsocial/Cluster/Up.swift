@@ -71,6 +71,13 @@ enum Up {
     try cluster.checkPorts()
     let isInteractive = !DetachedSupervisor.isThisProcess
     if isInteractive { report(settings, options) }
+    defer {
+      if isInteractive, settings.current != settings.previous, cluster.directoryError == nil,
+        (try? OptionsFile(of: options).read()) == settings.previous
+      {
+        say("the start failed, so the changes to the options were not saved")
+      }
+    }
     if let syncs = try SharedOptions.chosenSync(arguments) { try SyncChoice(in: options.dataDirectory).remember(syncs: syncs) }
     let isNewInBucket = settings.hasNewBucket || settings.current.bucket != nil && !FirstStart(of: cluster.options).hasData
     let whenReady: @Sendable () async -> Void = { [options] in
