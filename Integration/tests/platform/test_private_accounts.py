@@ -5,6 +5,7 @@ import json
 import sqlite3
 import time
 
+import confluent_kafka
 import pytest
 
 from support.gateway import new_id
@@ -105,6 +106,27 @@ def test_a_lock_holds_while_the_timeline_is_down(gateway, consumers):
     finally:
         consumers["timeline"].start()
         send(gateway, "unlock", owner)
+
+
+def test_actions_take_effect_after_the_clock_was_set_back(gateway, cluster):
+    ahead = time.time() + 7200
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap})
+    for kind, target in (("follow", 73), ("unblock", 74), ("unmute", 75), ("unlock", None)):
+        event = {"id": new_id(ahead), "type": kind, "user_id": 72, "target_id": target}
+        producer.produce("user-actions", json.dumps(event), partition=0, timestamp=int(ahead * 1000))
+    assert producer.flush(60) == 0
+    diary = send(gateway, "post", 72, text="diary")
+    assert gateway.get("/v1/users/72/following")["following"] == [73]
+
+    for kind, target, name, wanted in (
+        ("unfollow", 73, "following", []),
+        ("block", 74, "blocks", [74]),
+        ("mute", 75, "mutes", [75]),
+    ):
+        send(gateway, kind, 72, target_id=target)
+        assert gateway.get(f"/v1/users/72/{name}")[name] == wanted
+    send(gateway, "lock", 72)
+    gateway.get(f"/v1/posts/{diary}", status=404)
 
 
 def test_all_files_are_sealed_before_a_lock_is_written(gateway, scratch):

@@ -16,6 +16,8 @@ final class KnownFacts: @unchecked Sendable {
     var barriers: WriteGuard.Barriers
   }
 
+  /// How long after the start a change of access waits for results that lack the records from before the start.
+  private static let catchUpMilliseconds: Int64 = 8000
   private static let newestPostCount = 5000
   /// With more blocks and deletions than this, the start loads only some, and every reaction is looked up.
   private static let mostBarriers = 50_000
@@ -39,6 +41,7 @@ final class KnownFacts: @unchecked Sendable {
   private var starts: [PartitionName: Int64] = [:]
   /// How far the results were at the last load.
   private var loaded: [PartitionName: SocialReader.Progress]?
+  private var catchUpDeadline: Int64 = 0
   private var isLoading = false
   private var hasSealed = false
   /// Whether the last load has all records that the gateway did not read itself.
@@ -53,6 +56,7 @@ final class KnownFacts: @unchecked Sendable {
 
   /// Call it when the topics are found.
   func start(_ counts: PartitionCounts, isComplete: @escaping AskedFacts.Completeness) {
+    catchUpDeadline = AskedFacts.now + Self.catchUpMilliseconds
     // With the log, few writes need a look-up, so a slow one holds up little.
     let patience = readsLog ? AskedFacts.Patience(lookUp: .milliseconds(5000)) : AskedFacts.Patience()
     lookUps = AskedFacts(loop, SocialReader(reader.place), counts, patience: patience, isComplete: isComplete)
@@ -152,15 +156,21 @@ final class KnownFacts: @unchecked Sendable {
     let suspects = writeGuard.suspects(in: batch)
     guard !suspects.isEmpty else { return done(batch) }
     let recent = threads.threads(above: suspects)
+    // A record from before the start may have a newer stamp, against which the event would have no effect.
+    let mayWait = AskedFacts.now < catchUpDeadline && suspects.contains(where: \.changesAccess)
+    if mayWait, starts.isEmpty, let lookUps { return lookUps.soon { [self] in refuseForbidden(in: batch, then: done) } }
     loop.offload { [reader, missed = hasLoadedAll ? [:] : starts] () -> WriteFacts? in
       // Results that lack records from before the gateway's start may have a block that has ended.
       guard missed.isEmpty || Self.reach((try? reader.progress(of: .timeline)) ?? [:], missed) else { return nil }
       return try? reader.facts(forWriting: suspects, recent: recent)
     } then: { [self] stored in
-      var batch = batch
-      if stored == nil { batch.putOffDecisions() }
-      writeGuard.refuse(suspects, in: &batch, given: stored ?? WriteFacts())
-      done(batch)
+      if mayWait, stored == nil, !hasLoadedAll, let lookUps {
+        return lookUps.soon { [self] in refuseForbidden(in: batch, then: done) }
+      }
+      var judged = batch
+      if stored == nil { judged.putOffDecisions() }
+      writeGuard.refuse(suspects, in: &judged, given: stored ?? WriteFacts())
+      done(judged)
     }
   }
 

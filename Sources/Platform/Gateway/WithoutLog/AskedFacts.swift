@@ -132,7 +132,7 @@ final class AskedFacts {
 
   private func mayWait(since: Int64) -> Bool { Self.now - since < patience.resultsMilliseconds }
 
-  private func soon(_ attempt: @escaping () -> Void) {
+  func soon(_ attempt: @escaping () -> Void) {
     if attempts.isEmpty { timer.start(after: .milliseconds(40)) }
     attempts.append(attempt)
   }
