@@ -51,6 +51,7 @@ extension ColumnMeanings {
       start += used
     }
     if layout == nil { throw Self.noTable }
+    if entries.isEmpty { throw Mistake("it has only a header, so it may be truncated. Restore its lines") }
   }
 
   /// Nil for a title above the header.

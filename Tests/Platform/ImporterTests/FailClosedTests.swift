@@ -75,3 +75,14 @@ func onlyAFlagPublishesAHiddenAccount(_ column: String, losesLedger: Bool) throw
   #expect(removals.map(\.other) == [8])
   #expect(first.allSatisfy { $0.id.milliseconds < removals.first?.id.milliseconds ?? 0 }, "no older export undoes it")
 }
+
+@Test func aForgottenRuleStopsTheNextImport() throws {
+  let bench = Bench(isStrict: true)
+  let file = posts("category_id", ["1", "9"])
+  let plain = bench.options
+  bench.options.takeOnly(["1"], of: "category_id")
+  #expect(try bench.run(file).texts == ["p1"])
+  bench.options = plain
+  #expect(try bench.run(file).isEmpty && bench.answers == ["category_id=ignore"])
+  #expect(throws: HistoryImport.Failure.self) { try meanings("file,column,meaning,public\n") }
+}

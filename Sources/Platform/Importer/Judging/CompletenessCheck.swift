@@ -11,7 +11,7 @@ struct CompletenessCheck {
   func questions() throws -> [ImportPlan.Question] {
     var questions = options.meanings.questions(about: files, allowsPartial: options.allowsPartial)
     if !options.allowsPartial { questions += aboutUnusedOptions + aboutEmptyFiles + aboutTruncation }
-    return try questions + aboutMissingRows()
+    return try questions + aboutForgottenRules() + aboutMissingRows()
   }
 
   private func rowType(of file: String) -> EventType? { options.types[file] ?? FileName(file).type }
@@ -32,6 +32,24 @@ struct CompletenessCheck {
     let texts = Set(unusedRules.map { "no \($0.type?.rowName ?? "file") has a column \(Mistake.quoted($0.column))" })
     return texts.sorted().map { question("--public", $0) }
       + unusedNames.map { question("--column", "no file has a column \(Mistake.quoted($0))") }
+  }
+
+  /// A column such as `category_id` raises no question by itself, although an earlier import has filtered by it.
+  private func aboutForgottenRules() throws -> [ImportPlan.Question] {
+    let ruled = Set(files.flatMap(\.columns.ruled).map(\.key))
+    var questions: [ImportPlan.Question] = []
+    for file in files {
+      for column in file.columns.all where column.place == nil && !column.isIgnored && !ruled.contains(column.key) {
+        let prefix = Withdrawal.fact(thatIsPublic: "", in: column.key)
+        guard try ledger.file.has("SELECT 1 FROM fact WHERE instr(text, ?) = 1", prefix) else { continue }
+        questions.append(
+          ImportPlan.Question(
+            file: file.source.name,
+            text: "an earlier import filtered by \(Mistake.quoted(column.name)). Repeat its --public or --columns",
+            answers: [.init(option: "column", value: "\(column.name)=ignore", meaning: "the column hides nothing")]))
+      }
+    }
+    return questions
   }
 
   private var aboutEmptyFiles: [ImportPlan.Question] {
