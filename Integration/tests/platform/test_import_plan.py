@@ -1,7 +1,10 @@
-"""`import --dry-run` on the manual's sample files."""
+"""`import --dry-run` shows what an import would store, and what would stop it."""
 
 import json
+import os
 import subprocess
+
+import pytest
 
 from support.paths import PROGRAM, ROOT
 
@@ -27,3 +30,50 @@ def test_a_dry_run_asks_and_then_prints_what_the_manual_shows(tmp_path):
     table.write_text(table.read_text().replace("review,?,", "review,,0"))
     assert "cannot write" in dry_run("--write-columns", table).stderr
     assert dry_run("--columns", table).stdout == shown
+
+
+@pytest.mark.embedded_only
+def test_a_later_export_that_has_lost_what_hides_posts_is_refused(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1)
+
+    def questions(*flags, **tables):
+        for name, text in tables.items():
+            (tmp_path / f"{name}.csv").write_text(text)
+        files = [tmp_path / f"{name}.csv" for name in tables]
+        words = ["import", *files, *flags, "--data-dir", cluster.directory, "-o", "json"]
+        return len(json.loads(cluster.command(*words, expected=range(2)).stdout)["questions"])
+
+    users = "id,name,is_private\n1,One,t\n2,Two,f\n"
+    posts = "id,user_id,text,created_at,removed\n10,1,diary,2021-03-05,f\n11,2,spam,2021-03-05,t\n"
+    more = posts + "12,3,new,2021-03-06,f\n"
+    assert questions("--no-wait", users=users, posts=posts) == 0
+    complete = [
+        questions("--dry-run", posts=posts.replace(",t\n", ",f\n")),
+        questions("--dry-run", users=users + "3,Three,t\n", posts=more),
+        questions("--dry-run", "--allow-partial", posts=more),
+    ]
+    assert complete == [0, 0, 0]
+    incomplete = [
+        questions("--dry-run", posts=more),
+        questions("--dry-run", users="id,name\n1,One\n2,Two\n3,Three\n", posts=more),
+        questions("--dry-run", users=users, posts="id,user_id,text,created_at\n11,2,spam,2021-03-05\n"),
+    ]
+    assert incomplete == [1, 1, 1]
+
+
+@pytest.mark.embedded_only
+def test_an_older_export_admits_no_follower_to_a_private_account(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1)
+    files = [tmp_path / "users.csv", tmp_path / "follows.csv"]
+
+    def accepted(flag, follows, exported):
+        files[0].write_text("id,is_private\n1,t\n2,f\n3,f\n")
+        files[1].write_text("user_id,target_id\n" + follows)
+        for file in files:
+            os.utime(file, (exported, exported))
+        ended = cluster.command("import", *files, flag, "--data-dir", cluster.directory, "-o", "json")
+        return json.loads(ended.stdout)["types"].get("accept_follower", 0)
+
+    assert accepted("--no-wait", "2,1\n", 2000) == 1
+    assert accepted("--dry-run", "2,1\n3,1\n", 3000) == 2
+    assert accepted("--dry-run", "2,1\n3,1\n", 1000) == 0

@@ -124,6 +124,12 @@ public final class HistoryImport {
   }
 
   private func prepareSteps(_ files: [ImportFile], _ options: ImportOptions) throws {
+    if !options.allowsPublishing, files.contains(where: { $0.types.contains(.follow) }) {
+      try ledger.privateUsers.findOutdated(exported: files.map(\.exported).max() ?? options.now)
+    }
+    if ledger.privateUsers.hasOutdated {
+      plan.notes.append("An earlier import had newer files, so new followers of its private accounts become requests")
+    }
     let undone = try UndoneBonds(ledger.file)
     if options.removesMissingFollowers { try ledger.missingFollowers.remove(through: undone) }
     let edits = try LaterEdits(ledger, options.platform)

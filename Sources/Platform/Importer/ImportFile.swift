@@ -20,6 +20,8 @@ final class ImportFile {
   private(set) var namesParents = false
   /// Whether a row without attachments means that its post has none. JSON leaves empty members out.
   private(set) var statesAttachments = false
+  /// The keys of the columns by which earlier imports left out posts that this file would publish.
+  private(set) var formerMarks: Set<String> = []
   private var secondUserID: FileColumn?
   /// Whether it would publish a user whom a newer file has marked.
   private var isOutdated = false
@@ -133,13 +135,14 @@ final class ImportFile {
       hasMarks = true
       if let (id, kind) = try Draft.ownID(of: row) {
         try ledger.hide(id, kind)
-        if mark.weight > .doubtful { try ledger.noteMark(of: id, kind, exported: exported) }
+        if mark.weight > .doubtful { try ledger.noteMark(of: id, kind, by: mark.column, exported: exported) }
       }
       if row.type == .profile { try hide(Draft.actor(of: row), by: mark, ledger) }
       if let user = row.user(describedBy: mark.column) { try hide(user, by: mark, ledger) }
     } else if row.type?.publishes == true {
-      if let (id, kind) = try? Draft.ownID(of: row), try ledger.hasMark(of: id, kind, newerThan: exported) {
-        try ledger.hide(id, kind)
+      if let (id, kind) = try? Draft.ownID(of: row) {
+        if try ledger.hasMark(of: id, kind, newerThan: exported) { try ledger.hide(id, kind) }
+        if let key = try ledger.column(excluding: id, kind) { formerMarks.insert(key) }
       }
       for field in fields where field.column.person != nil && field.column.canMark {
         if let user = row.user(describedBy: field.column) {

@@ -9,7 +9,7 @@ final class HiddenUsers {
   private let file: LedgerFile
   private let options: ImportOptions
   /// Most imports hide nobody, and then need no look-ups.
-  private var isEmpty: Bool
+  private(set) var isEmpty: Bool
   /// The last user whose event was returned. Nil before the first call of `nextEvents`.
   private var position: String?
 

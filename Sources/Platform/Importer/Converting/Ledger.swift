@@ -52,11 +52,18 @@ final class Ledger {
 
   // MARK: - Posts
 
-  /// Remembers the time of the newest file that hides a post.
-  func noteMark(of appID: String, _ kind: Kind, exported: Int64) throws {
+  /// Remembers the column that hides a post, and the time of the newest file that does.
+  func noteMark(of appID: String, _ kind: Kind, by column: FileColumn, exported: Int64) throws {
     try file.run(
-      "INSERT INTO marked_post VALUES (?1, ?2) ON CONFLICT DO UPDATE SET exported = max(exported, ?2)",
-      "\(kind.rawValue) \(appID)", number: exported)
+      "INSERT INTO marked_post VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET cause = ?2, exported = max(exported, ?3)",
+      "\(kind.rawValue) \(appID)", column.key, number: exported)
+  }
+
+  /// The key of the column that has kept a post out of all imports so far.
+  func column(excluding appID: String, _ kind: Kind) throws -> String? {
+    let sql: StaticString = "SELECT cause FROM marked_post WHERE key = ?"
+    guard hasMarkedPosts, let key = try file.run(sql, "\(kind.rawValue) \(appID)") else { return nil }
+    return try post(appID, kind) == nil && !isHidden(appID, kind) ? key : nil
   }
 
   func hasMark(of appID: String, _ kind: Kind, newerThan exported: Int64) throws -> Bool {
@@ -176,6 +183,11 @@ final class Ledger {
   func noteMember(_ user: UserID) throws {
     if recentMembers.count >= 200_000 { recentMembers.removeAll(keepingCapacity: true) }
     if recentMembers.insert(user).inserted { try file.run("INSERT OR IGNORE INTO member VALUES (?)", user.description) }
+  }
+
+  /// Whether no import has published anything of this living user.
+  func isNew(_ user: UserID) throws -> Bool {
+    try !file.has("SELECT 1 FROM member WHERE id = ?", user.description) && !deletions.has(user)
   }
 
   /// Whether something of the user is published, this import has the user's row, or the account is private.

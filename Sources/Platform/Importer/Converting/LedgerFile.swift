@@ -22,7 +22,7 @@ final class LedgerFile {
     "suspension": "id TEXT PRIMARY KEY, event TEXT NOT NULL",
     "private_user": "id TEXT PRIMARY KEY, lock TEXT NOT NULL",
     "marked_user": "id TEXT PRIMARY KEY, exported INTEGER NOT NULL",
-    "marked_post": "key TEXT PRIMARY KEY, exported INTEGER NOT NULL",
+    "marked_post": "key TEXT PRIMARY KEY, cause TEXT NOT NULL, exported INTEGER NOT NULL",
     "private_post": "id TEXT PRIMARY KEY, owner TEXT NOT NULL",
     "content": "app_id TEXT, id TEXT, hash INTEGER NOT NULL, exported INTEGER NOT NULL, PRIMARY KEY (app_id, id)",
     "fact": "text TEXT PRIMARY KEY",

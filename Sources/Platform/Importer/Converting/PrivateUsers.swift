@@ -12,12 +12,15 @@ final class PrivateUsers {
   private(set) var isEmpty: Bool
   /// The last user whose lock was returned.
   private var position = ""
+  /// Whether an earlier import had a newer export of some private accounts.
+  private(set) var hasOutdated = false
 
   init(_ file: LedgerFile, _ platform: PlatformState) throws {
     self.file = file
     try file.run("CREATE TEMP TABLE stored_lock(id TEXT PRIMARY KEY, lock TEXT NOT NULL) WITHOUT ROWID")
     try file.run("CREATE TEMP TABLE newly_private(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try file.run("CREATE TEMP TABLE newly_public(id TEXT PRIMARY KEY) WITHOUT ROWID")
+    try file.run("CREATE TEMP TABLE outdated_user(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try PlatformState.forAll(platform.eachLock) { lock in
       guard lock.id.milliseconds == 0 else { return }
       try file.run("INSERT OR IGNORE INTO stored_lock VALUES (?, ?)", lock.user.description, lock.id.description)
@@ -58,6 +61,16 @@ final class PrivateUsers {
     try file.run("DELETE FROM private_user WHERE id = ?", user.description)
     try file.run("DELETE FROM stored_lock WHERE id = ?", user.description)
     try file.run("INSERT OR IGNORE INTO newly_public VALUES (?)", user.description)
+  }
+
+  /// These accounts accept no followers, because the app may have removed them since the export.
+  func findOutdated(exported: Int64) throws {
+    let sql: StaticString = """
+      INSERT INTO outdated_user SELECT id FROM marked_user WHERE exported > ?
+      AND id IN (SELECT id FROM private_user) AND id IN (SELECT user FROM newly_described)
+      """
+    try file.run(sql, number: exported)
+    hasOutdated = file.changes > 0
   }
 
   func has(_ user: UserID) throws -> Bool { try lockID(of: user) != nil }
@@ -131,6 +144,8 @@ final class PrivateUsers {
   /// has removed on the platform stays removed. A withdrawal is a millisecond later, so an older export cannot undo it.
   func consent(to event: Event, isWithdrawal: Bool) throws -> Event? {
     guard event.type == .follow || event.type == .unfollow, let owner = event.other, try has(owner) else { return nil }
+    let isOutdated = try hasOutdated && file.has("SELECT 1 FROM outdated_user WHERE id = ?", owner.description)
+    if isOutdated, event.type == .follow { return nil }
     let time = event.id.milliseconds + (isWithdrawal ? 1 : 0)
     let id = EventID(milliseconds: time, random: (~event.id.bits.high, event.id.bits.low))
     return .imported(id, owner, event.type == .follow ? .acceptFollower(event.user) : .removeFollower(event.user))

@@ -11,6 +11,8 @@ struct CompletenessCheck {
   func questions() throws -> [ImportPlan.Question] {
     var questions = options.meanings.questions(about: files, allowsPartial: options.allowsPartial)
     if !options.allowsPartial { questions += aboutUnusedOptions + aboutEmptyFiles + aboutTruncation }
+    if !options.allowsPartial { questions += try aboutMissingUserTable() }
+    if !options.allowsPublishing { questions += aboutDroppedColumns }
     return try questions + aboutForgottenRules() + aboutMissingRows()
   }
 
@@ -50,6 +52,45 @@ struct CompletenessCheck {
       }
     }
     return questions
+  }
+
+  /// JSON is exempt, because it may omit the members that hide nothing.
+  private var aboutDroppedColumns: [ImportPlan.Question] {
+    files.compactMap { file -> ImportPlan.Question? in
+      let present = files.filter { !$0.types.isDisjoint(with: file.types) }.flatMap(\.columns.all).map(\.key)
+      guard !file.isJSON, let key = file.formerMarks.subtracting(present).min() else { return nil }
+      return ImportPlan.Question(
+        file: file.source.name,
+        text: "it lacks the column \(Mistake.quoted(key)), which hid some of its rows in an earlier import. "
+          + "Export it with that column",
+        answers: [.init(option: "allow-publish", value: "", meaning: "all that these files show as public is public")])
+    }
+  }
+
+  /// An author whom an earlier import has hidden shows that the app hides users, so a new author may be hidden, too.
+  private func aboutMissingUserTable() throws -> [ImportPlan.Question] {
+    let describesAuthors = files.flatMap(\.columns.all).contains { $0.person != nil }
+    let hidesUsers = !ledger.privateUsers.isEmpty || !ledger.hiddenUsers.isEmpty
+    guard hidesUsers, ledger.roster.isEmpty, !describesAuthors else { return [] }
+    var hasHiddenAuthor = false
+    var newAuthor: UserID?
+    for file in files where file.types.contains(.post) {
+      try eachDraft(in: file) { draft, row, _ in
+        guard draft.type == .post else { return }
+        if try ledger.privateUsers.has(draft.user) || ledger.hiddenUsers.has(draft.user) {
+          hasHiddenAuthor = true
+        } else if newAuthor == nil, row.mark == nil, try ledger.isNew(draft.user) {
+          newAuthor = draft.user
+        }
+      }
+    }
+    guard hasHiddenAuthor, let newAuthor else { return [] }
+    let question = ImportPlan.Question(
+      file: "users",
+      text: "no file says whether the new author \(Mistake.quoted(newAuthor.description)) is private or banned, "
+        + "as other authors are. Add the file of users, with the columns that hide them",
+      answers: [.allowPartial(if: "all new authors are public")])
+    return [question]
   }
 
   private var aboutEmptyFiles: [ImportPlan.Question] {
@@ -96,25 +137,31 @@ struct CompletenessCheck {
 
   private func crossCheck(_ file: ImportFile) throws -> ImportPlan.Question? {
     var question: ImportPlan.Question?
+    try eachDraft(in: file) { draft, row, line in
+      if let owner = draft.followed, row.mark?.weight != .doubtful {
+        try ledger.missingFollowers.noteRow(of: draft.user, following: owner)
+      }
+      guard question == nil, row.mark == nil, draft.type == .post || draft.type == .comment,
+        let source = try ledger.roster.source(lacking: draft.user), try !ledger.hiddenUsers.has(draft.user)
+      else { return }
+      question = ImportPlan.Question(
+        file: source,
+        text: "it has no row for \(Mistake.quoted(draft.user.description)), the author in line \(line) of "
+          + "\(file.source.name), who may be private or banned. Export all users",
+        answers: [.allowPartial(if: "users without a row are public")])
+    }
+    return question
+  }
+
+  private func eachDraft(in file: ImportFile, _ body: (Draft, Row, _ line: Int) throws -> Void) throws {
     let reader = file.reader()
     while let rows = try reader.next() {
       for (line, found) in rows {
         guard var fields = try? found.get(), var row = try? file.columns.row(&fields) else { continue }
         try ledger.replaceHandles(in: &row)
         guard let draft = try? Draft(row, in: file) else { continue }
-        if let owner = draft.followed, row.mark?.weight != .doubtful {
-          try ledger.missingFollowers.noteRow(of: draft.user, following: owner)
-        }
-        guard question == nil, row.mark == nil, draft.type == .post || draft.type == .comment,
-          let source = try ledger.roster.source(lacking: draft.user), try !ledger.hiddenUsers.has(draft.user)
-        else { continue }
-        question = ImportPlan.Question(
-          file: source,
-          text: "it has no row for \(Mistake.quoted(draft.user.description)), the author in line \(line) of "
-            + "\(file.source.name), who may be private or banned. Export all users",
-          answers: [.allowPartial(if: "users without a row are public")])
+        try body(draft, row, line)
       }
     }
-    return question
   }
 }
