@@ -109,7 +109,8 @@ def test_a_lock_holds_while_the_timeline_is_down(gateway, consumers):
 
 
 def test_actions_take_effect_after_the_clock_was_set_back(gateway, cluster):
-    ahead = time.time() + 7200
+    # Brokers refuse a timestamp that is more than an hour ahead.
+    ahead = time.time() + 1800
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap})
     for kind, target in (("follow", 73), ("unblock", 74), ("unmute", 75), ("unlock", None)):
         event = {"id": new_id(ahead), "type": kind, "user_id": 72, "target_id": target}

@@ -21,6 +21,7 @@ extension FeedReader {
     reader.sight = try results.view { view throws(DatabaseError) -> Moderator.Sight? in
       guard let user = try Self.user(behind: subject, view) else { return nil }
       let cases = try view.openCases(about: user, for: moderator)
+      reader.caseSubject = user
       reader.appealable = cases.posts
       return moderator.sight(of: user, hasCase: cases.account)
     }

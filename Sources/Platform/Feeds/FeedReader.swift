@@ -16,7 +16,8 @@ public final class FeedReader {
   package var pardoned: UserID?
   /// Nil unless it reads for a moderator.
   var sight: Moderator.Sight?
-  /// See `Viewer.appealable`.
+  /// See `Viewer.caseSubject` and `Viewer.appealable`.
+  var caseSubject: UserID?
   var appealable: Set<PostID> = []
   /// For a moderator's search, from which blocks and mutes hide nothing.
   var ignoresBlocks = false
@@ -41,6 +42,7 @@ public final class FeedReader {
         found.viewer = Viewer(user, relations)
       }
       found.viewer.sight = sight
+      found.viewer.caseSubject = caseSubject
       found.viewer.appealable = appealable
       lastViewer = found.viewer
       return try body(Feed(view: view, viewer: found.viewer, follows: found.follows, cleared: cleared))

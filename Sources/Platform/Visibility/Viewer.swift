@@ -15,6 +15,8 @@ public struct Viewer: Sendable, Equatable {
   public var sight: Moderator.Sight?
   /// For a moderator, the private posts whose takedowns can be appealed.
   package var appealable: Set<PostID> = []
+  /// If it is set, the sight `allPosts` covers only this user's threads and replies.
+  package var caseSubject: UserID?
 
   public init(_ user: UserID? = nil, _ relations: Relations = Relations()) {
     self.user = user

@@ -25,9 +25,10 @@ extension ExpectedAnswers {
     let reports = reports.filter { $0.other == user && $0.user != viewer }
     if reports.contains(where: { report in !rulings.contains { closes($0, report) } }) { return true }
     let imposing = rulings.filter { ["suspend", "take_down"].contains($0.type) && $0.user == user && !$0.isByImport }
+    let upheld = reports.filter { report in !rulings.contains { $0.type != "take_down" && closes($0, report) } }
     return ["", post].contains { about in
       guard let last = imposing.last(where: { $0.about == about }), sanctions.holds(for: last) else { return false }
-      return last.moderator != viewer || about == post && reports.contains { $0.about == post }
+      return last.moderator != viewer || about == post && upheld.contains { $0.about == post }
     }
   }
 

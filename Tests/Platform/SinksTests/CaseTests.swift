@@ -75,6 +75,32 @@ extension World {
   #expect(try readable() == [])
 }
 
+@Test func aCaseAboutAReplierOpensNoOtherPostOfAPrivateThread() throws {
+  let world = try World(.files)
+  let reply = try world.add(2, .comment(world.add(1, .post(text: "root")), text: "reply"))
+  try world.add(1, .comment(reply, text: "answer"))
+  try world.add(1, .lock)
+  try world.report(.user(2), by: 3)
+  let reader = try world.reader.feeds.reading(.post(.id(reply)), as: Moderator(5))
+  let thread = try #require(try reader.wholeThread(.id(reply), as: 5, limit: 9))
+  #expect(thread.post.text == "reply")
+  #expect(thread.above.map(\.text) == [""])
+  #expect(thread.replies.items.isEmpty)
+}
+
+@Test func aDismissedReportDoesNotOpenAPostToItsTakedownsModerator() throws {
+  let world = try World(.files)
+  let post = try world.add(1, .post(text: "a"))
+  try world.add(1, .lock)
+  for isDismissed in [true, false] {
+    try world.report(.post(post), by: 2)
+    if isDismissed { try world.decide(.dismiss, .post(post)) }
+    try world.decide(.impose, .post(post), by: 5)
+    let posts = try world.reader.feeds.reading(.user(1), as: Moderator(5)).posts(of: 1, as: 5, limit: 9)
+    #expect(posts.items.isEmpty == isDismissed)
+  }
+}
+
 @Test func aBlockHidesNothingFromAModeratorsSearch() throws {
   let world = try World(.files)
   try world.add(1, .post(text: "watches"))

@@ -151,6 +151,16 @@ func aLockDoesNotKeepABackdatedFollow(_ store: Store, isImported: Bool) throws {
   #expect(try world.inbox(stranger) == [])
 }
 
+@Test func aLimitThatWouldHaveNoEffectIsRefusedUnlessItIsARetry() throws {
+  let world = try World(.files)
+  let post = try world.add(owner, .post(text: "a"))
+  let limits = [Repliers.followers, .nobody].map { world.event(owner, .limitReplies(post, $0)) }
+  try world.send(limits[0])
+  try world.add(owner, .limitReplies(post, .everybody))
+  let facts = try world.reader.facts(forWriting: limits)
+  #expect(limits.map { facts.placement(of: $0, now: world.now) } == [.unchanged, .superseded])
+}
+
 @Test func privateThreadsMakeNoTrend() throws {
   let world = try World(.files)
   let post = try world.add(owner, .post(text: "a"))

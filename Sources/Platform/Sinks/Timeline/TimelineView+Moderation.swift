@@ -115,12 +115,12 @@ extension TimelineView {
 
 extension TimelineView {
   /// The decisions that can close these reports.
-  package func closings(of reports: [Report]) throws(DatabaseError) -> Closings {
+  package func closings(of reports: [Report], ignoring ignored: Ruling.Kind? = nil) throws(DatabaseError) -> Closings {
     let targets: Set<Bond.Target> = Set(reports.flatMap { [$0.target, .user($0.target.user), .user($0.reporter)] })
     let sql = "SELECT \(Decision.columns) FROM ruling WHERE user = ?1 AND target = ?2"
     var closings = Closings()
     for decision in try rows.own(sql, each: targets, { [$0.user, $0] }, read: { Decision($1) }) {
-      closings.add(decision.ruling, arrival: decision.arrival)
+      if decision.ruling.kind != ignored { closings.add(decision.ruling, arrival: decision.arrival) }
     }
     return closings
   }
@@ -138,7 +138,11 @@ extension TimelineView {
       if ruling.kind == .impose, !ruling.isAutomatic { imposers[ruling.target] = ruling.moderator }
     }
     let reports = try allReports(about: user).filter { $0.reporter != reader.user }
-    let reportedPosts = Set(reports.map(\.target).filter { $0.post != nil })
+    let rejections = try self.closings(of: reports, ignoring: .impose)
+    let upheld = reports.filter {
+      rejections.isOpen(by: $0.reporter, about: $0.target, arrival: $0.arrival, isSuspended: false)
+    }
+    let reportedPosts = Set(upheld.map(\.target).filter { $0.post != nil })
     let targets = imposers.filter { $0.value != reader.user || reportedPosts.contains($0.key) }.map(\.key)
     let sanctions = try relations(for: [], deletionsOf: [], sanctionsOf: targets).sanctions
     let sanctioned = targets.filter { sanctions[Sanction($0, by: .moderators)]?.holds == true }

@@ -14,7 +14,7 @@ extension TimelineView {
   /// Adds the stored stamps that these events must not precede, and finds the retries among them.
   func addOrder(forWriting events: [Event], to facts: inout WriteFacts) throws(DatabaseError) {
     facts.overwrittenStamps = try stamps(overwrittenBy: events.filter { $0.isLastWriterWins && !$0.changesAccess })
-    let changes = events.filter(\.changesAccess)
+    let changes = events.filter { $0.changesAccess || $0.type == .limitReplies }
     if changes.isEmpty { return }
     let bonds = changes.flatMap(\.relatedBonds)
     let found = RelationRows()

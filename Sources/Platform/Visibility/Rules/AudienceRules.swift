@@ -75,8 +75,10 @@ extension Viewer {
 
   /// A stream has no `hosts`, so it needs the lock to recognize a kept follower.
   func readsPrivate(_ owner: UserID, lock: Relations.State?) -> Bool {
-    sight == .allPosts || isAdmitted(by: owner, lock: lock)
+    hasCase(about: owner) || isAdmitted(by: owner, lock: lock)
   }
+
+  func hasCase(about user: UserID) -> Bool { sight == .allPosts && (caseSubject == nil || caseSubject == user) }
 
   /// Whether a private account lets the viewer read as a user.
   func isAdmitted(by owner: UserID, lock: Relations.State?) -> Bool {

@@ -49,9 +49,10 @@ extension WriteFacts {
   package func placement(of event: Event, now: Int64) -> Placement {
     if event.isImported || retries.contains(event.postID) { return .unchanged }
     guard event.changesAccess else {
+      guard let newest = overwrittenStamps[event.id] else { return .unchanged }
       // A stamp in the future was assigned before the clock was set back. Of equal stamps, the later record wins.
-      guard let newest = overwrittenStamps[event.id], newest > now else { return .unchanged }
-      return .stamped(newest)
+      if newest > now { return .stamped(newest) }
+      return event.type == .limitReplies && event.stamp(arrival: now) < newest ? .superseded : .unchanged
     }
     let new = Relations.State(after: event, arrival: now)
     let own = states(overwrittenBy: event)

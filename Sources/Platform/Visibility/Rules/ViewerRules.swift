@@ -45,9 +45,8 @@ extension Viewer {
     if flaw("a reply has the audience of its own author") { isPublic = post.isAuthorLocked != true }
     if post.share != nil, flaw("a share publishes a private post") { isPublic = true }
     let lock = isPublic ? nil : around.locks[top.author]
-    guard isTopKnown, isPublic || readsPrivate(top.author, lock: lock) || appealable.contains(post.post) else {
-      return nil
-    }
+    let isInCase = hasCase(about: post.post.author) || appealable.contains(post.post)
+    guard isTopKnown, isPublic || isInCase || readsPrivate(top.author, lock: lock) else { return nil }
     // A case against a user does not open the posts of others that this user has shared.
     if !isPublic, let share = post.share, share.user != top.author, !isAdmitted(by: top.author, lock: lock) {
       return nil
