@@ -62,6 +62,7 @@ def test_broker_properties_stay_until_they_are_changed_or_removed(start_cluster)
     assert "removed  num.partitions=7" in restart(cluster, "--unset", "num.partitions")
     assert "num.partitions" not in restart(cluster, "--unset", "num.partitions")
     assert {FOREVER, "num.partitions=3"} <= set(settings(cluster))
+    assert f"removed  {FOREVER}" in restart(cluster, "--unset", "log.retention.hours")
 
 
 @pytest.mark.long
@@ -115,14 +116,15 @@ def test_platform_options_survive_another_working_directory_and_a_start_without_
     assert "eraser" in [process["name"] for process in cluster.status()["platform"]["processes"]]
 
 
-def test_no_later_start_creates_an_empty_cluster(start_cluster):
+@pytest.mark.parametrize("lost", [".", "__cluster_metadata-0"])
+def test_no_later_start_creates_an_empty_cluster(start_cluster, lost):
     cluster = start_cluster(brokers=1)
     cluster.create_topic("posts", 1, 1)
     cluster.kill(1)
-    away = cluster.log_directory(1).rename(cluster.directory.with_name("unmounted"))
+    away = (cluster.log_directory(1) / lost).rename(cluster.directory.with_name("unmounted"))
     assert "data of this cluster is missing" in at(cluster, "start", 1, code=1).stderr
     assert "data of this cluster is missing" in restart(cluster, code=1)
-    away.rename(cluster.log_directory(1))
+    away.rename(cluster.log_directory(1) / lost)
     restart(cluster)
     assert "posts" in at(cluster, "topics", "list").stdout
 
@@ -130,8 +132,9 @@ def test_no_later_start_creates_an_empty_cluster(start_cluster):
 def test_a_failed_first_start_can_be_repeated(scratch):
     with contextlib.closing(Cluster(scratch / "first", brokers=1)) as cluster:
         words = ["--port", cluster.port, *cluster.options]
-        restart(cluster, *words, *properties("log.retention.ms=soon"), code=1)
+        restart(cluster, *words, "--no-sync", *properties("log.retention.ms=soon"), code=1)
         restart(cluster, *words)
+        assert "log.flush.interval.messages=1" in settings(cluster)
 
 
 def test_the_supervisor_stops_when_its_directory_is_moved(start_cluster):

@@ -14,14 +14,15 @@ package struct FirstStart {
     return LocalFiles.exists(marker) || !names.contains { LocalFiles.exists("\(options.dataDirectory)/\($0)") }
   }
 
-  /// Whether at least one controller still has a formatted log directory.
+  /// Whether at least one controller still has a segment or a snapshot of the metadata log.
   package var hasData: Bool {
-    let names = ["meta.properties", "meta.properties.copy", "__cluster_metadata-0"]
-    return logDirectories.contains { directory in names.contains { LocalFiles.exists("\(directory)/\($0)") } }
+    let names = logDirectories.flatMap { LocalFiles.names(in: "\($0)/__cluster_metadata-0") ?? [] }
+    return names.contains { $0.hasSuffix(".log") || $0.hasSuffix(".checkpoint") }
   }
 
   private var logDirectories: [String] {
-    let custom = options.brokerProperties.last { $0.name == "log.dirs" }
+    let properties = options.brokerProperties
+    let custom = properties.last { $0.name == "metadata.log.dir" } ?? properties.last { $0.name == "log.dirs" }
     return custom?.value.split(separator: ",").map(String.init)
       ?? options.controllerIDs.map { "\(options.directory(of: $0))/data" }
   }
@@ -39,7 +40,8 @@ package struct FirstStart {
     throw ClusterError(
       .environment,
       """
-      the data of this cluster is missing from \(logDirectories.joined(separator: ", ")). Mount it or move it back.
+      the data of this cluster is missing: there is no metadata log in \(logDirectories.joined(separator: ", ")).
+      Mount it or move it back.
       To restore it from a backup in a bucket: \(ClusterPlace.directory(options.dataDirectory).command("restore"))
       To create a new, empty cluster, move \(options.dataDirectory) away, or choose another --data-dir
       """)

@@ -24,7 +24,7 @@ package struct SavedOptions: Sendable, Equatable {
 
     /// Kafka has some durations in several units, and the finest unit wins. They count as one setting here, so that a
     /// saved `log.retention.ms` cannot override a new `log.retention.hours`.
-    fileprivate var setting: String {
+    package var setting: String {
       switch name {
       case "log.retention.hours", "log.retention.minutes": "log.retention.ms"
       case "log.roll.hours": "log.roll.ms"

@@ -78,9 +78,15 @@ enum Up {
         say("the start failed, so the changes to the options were not saved")
       }
     }
-    if let syncs = try SharedOptions.chosenSync(arguments) { try SyncChoice(in: options.dataDirectory).remember(syncs: syncs) }
+    // --no-sync is saved only when the cluster is ready, so that a failed start never turns fsync off.
+    let syncs = try SharedOptions.chosenSync(arguments)
+    let choice = SyncChoice(in: options.dataDirectory)
+    if syncs == true { try choice.remember(syncs: true) }
     let isNewInBucket = settings.hasNewBucket || settings.current.bucket != nil && !FirstStart(of: cluster.options).hasData
     let whenReady: @Sendable () async -> Void = { [options] in
+      if syncs == false {
+        do { try choice.remember(syncs: false) } catch { say("--no-sync applies only to this start: \(error)") }
+      }
       guard isInteractive, isNewInBucket, let warning = await OtherBackups.warning(for: options) else { return }
       Terminal.printError(warning)
     }

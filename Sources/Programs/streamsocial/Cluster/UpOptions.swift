@@ -54,7 +54,7 @@ struct UpOptions {
         "--unset takes the name of a saved broker property or option; got “\(name)”"
           + Suggestion.hint(for: name, among: known), path: typed.path)
     }
-    current.unset { $0.name == name || $0.option == name }
+    current.unset { $0.setting == SavedOptions.Entry(name).setting || $0.option == name }
   }
 
   private func requireVariables() throws {
