@@ -1,6 +1,7 @@
 import CommitLog
 import Machine
 import Primitives
+import Redundancy
 import SimulatedMachine
 import Testing
 
@@ -80,7 +81,10 @@ private func quarantined(_ words: [String], on bench: JournalBench) throws -> [S
   if logLacksThem { try bench.directory.removeFolder(named: "posts-0") }
 
   try bench.start()
-  #expect(bench.store.losses.isSuspected(TopicPartition("posts", PartitionID(0))) == logLacksThem)
+  let end = try #require(bench.foundLog()).logEndOffset
+  bench.store.losses.confirmSuspected(TopicPartition("posts", PartitionID(0)), logEnd: end)
+  let places = bench.store.losses.unacknowledged.map(\.place)
+  #expect(places == [logLacksThem ? "offsets 1 to 3 of posts-0" : "unknown offsets of posts-0"])
   try bench.cutPowerAndStart()
   #expect(try quarantined(rounds.flatMap { $0 }, on: bench) == (logLacksThem ? ["beside", "behind"] : []))
 }

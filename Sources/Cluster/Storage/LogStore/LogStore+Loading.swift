@@ -99,6 +99,11 @@ extension LogStore {
         "partition=\(folder.partition) from=\(offsets.lowerBound) to=\(offsets.upperBound) folder=\(folder.name) "
           + "next=\"if no replica has them, save them with `streamsocial log recover --folder`\"")
     }
+    if wasJournalDamaged {
+      // The unreadable entries may have belonged to any log.
+      let others = Set(open.keys).subtracting(suspected.map(\.name)).sorted()
+      suspected += others.map { DataLoss(.journal, $0, Offset.zero..<Offset.zero, at: wallClock) }
+    }
     if !suspected.isEmpty { try losses.suspect(suspected) }
     try replay.finish()
     if replay.isNeeded { log.info("journal replayed", "restored_batches=\(replay.restoredBatches)") }

@@ -109,6 +109,10 @@ package final class LossLedger {
     guard let matching = entries[name]?.filter(matches), !matching.isEmpty else { return }
     entries[name]?.removeAll(where: matches)
     isDirty = true
+    // An empty range stands for unknown offsets, which only catching up with a leader can rule out.
+    for loss in matching where loss.offsets.isEmpty && start < Offset(.max) {
+      recordSoon(DataLoss(loss.cause, name, loss.offsets, at: loss.detectedAt))
+    }
     for loss in matching where loss.offsets.upperBound > start {
       let rest = max(start, loss.offsets.lowerBound)..<loss.offsets.upperBound
       recordSoon(DataLoss(loss.cause, name, rest, at: loss.detectedAt))
