@@ -7,7 +7,8 @@ import socket
 import pytest
 
 from support.cluster import CLUSTER_ALONE, Cluster
-from support.paths import PROGRAM
+from support.commands import ok
+from support.paths import BROKER, PROGRAM
 
 pytestmark = pytest.mark.embedded_only
 
@@ -36,6 +37,20 @@ def replace_owner(cluster, old, new):
         text = file.read_text()
         assert old in text
         file.write_text(text.replace(old, new))
+
+
+def test_a_sole_voter_keeps_corrupt_metadata_until_the_operator_decides(scratch):
+    with Cluster(scratch / "sole", brokers=1) as cluster:
+        cluster.create_topic("posts", partitions=1, replication_factor=1)
+        cluster.down()
+        segment = cluster.log_directory(1) / "__cluster_metadata-0" / f"{0:020}.log"
+        corrupt = segment.read_bytes().replace(b"posts", b"qosts")
+        segment.write_bytes(corrupt)
+        assert "is corrupt" in refused(cluster)
+        assert segment.read_bytes() == corrupt
+
+        ok(BROKER, "--config", cluster.directory / "broker-1" / "server.properties", "--metadata-is-complete")
+        cluster.up()
 
 
 def test_a_taken_port_is_named(scratch):

@@ -12,7 +12,7 @@ struct MetadataLogOpener {
   let newestEpoch: LeaderEpoch?
   let now: Int64
 
-  var mark: SyncedMark { SyncedMark(path: directory + "/synced-offset", files: files) }
+  var mark: SyncedMark { SyncedMark(in: directory, files) }
 
   /// - Returns: the log, and a description of the damage.
   func open(
@@ -101,12 +101,17 @@ struct MetadataLogOpener {
 /// Stores up to which offset the metadata log was synced. This is a lower bound: it is written after each sync, and not
 /// synced itself. Damage below it is not just the incomplete end that a crash leaves. So before records are removed, a
 /// lower offset must be durable. Otherwise the old one could return after a power failure.
-struct SyncedMark {
+package struct SyncedMark {
   let path: String
   let files: any FileSystem
 
+  package init(in directory: String, _ files: any FileSystem) {
+    path = directory + "/synced-offset"
+    self.files = files
+  }
+
   /// Nil if the file is missing or damaged.
-  func read() -> Offset? {
+  package func read() -> Offset? {
     guard let bytes = try? files.contents(of: path, limit: 64) else { return nil }
     let copies = String(decoding: bytes, as: UTF8.self).split(separator: " ").map { Int64($0) }
     guard copies.count == 2, let offset = copies[0], offset == copies[1], offset >= 0 else { return nil }

@@ -84,9 +84,8 @@ struct NodeDirectory {
     // The last process may have ended between a rename and the fsync of its directory.
     if cleanEpoch == nil { for folder in [metadataPath, path] { try files.syncDirectory(folder) } }
     let newestEpoch = try stateFile.newestEpoch()
-    let metadataLog = try MetadataLog(
-      directory: metadataPath, files: files, wasCleanShutdown: cleanEpoch != nil, wallClock: { loop.wallClock },
-      newestEpoch: newestEpoch, beforeLoss: { () throws(FileError) in try stateFile.markIncomplete() })
+    let metadataLog = try Self.openMetadataLog(
+      configuration, stateFile, files, wasCleanShutdown: cleanEpoch != nil, on: loop)
     if let damage = metadataLog.damage {
       log.warn("metadata log was damaged, and is copied again from the quorum's leader", "reason=\"\(damage)\"")
     }
@@ -103,6 +102,34 @@ struct NodeDirectory {
     (self.configuration, self.log, self.clusterID, self.cleanEpoch) = (configuration, log, clusterID, cleanEpoch)
     (self.files, self.reserve, self.directory) = (files, reserve, directory)
     (self.stateFile, self.metadataLog) = (stateFile, metadataLog)
+  }
+
+  /// Corrupt metadata is dropped and fetched from the other voters. A sole voter has none, so it refuses to start.
+  private static func openMetadataLog(
+    _ configuration: BrokerConfiguration, _ stateFile: QuorumStateFile, _ files: any FileSystem, wasCleanShutdown: Bool,
+    on loop: any Loop
+  ) throws -> MetadataLog {
+    let path = "\(configuration.logDirectory)/\(QuorumWire.topic)-0"
+    let isSoleVoter =
+      configuration.voters.map(\.id) == [configuration.nodeID] && configuration.bootstrapServers.count <= 1
+      && configuration.founderNotePath.map(files.exists) != true
+    // Without the synced offset, corruption cannot be told from the torn write of a crash.
+    let refusesLoss = isSoleVoter && SyncedMark(in: path, files).read() != nil
+    let refusal = FileError(.inputOutput, operation: "recovery", path: path)
+    do {
+      return try MetadataLog(
+        directory: path, files: files, wasCleanShutdown: wasCleanShutdown, wallClock: { loop.wallClock },
+        newestEpoch: stateFile.newestEpoch()
+      ) { () throws(FileError) in
+        if refusesLoss { throw refusal }
+        try stateFile.markIncomplete()
+      }
+    } catch LogError.file(refusal) {
+      throw ConfigurationError(
+        "the metadata log in \(path) is corrupt, and no other controller has a replica. Restore a backup. To start "
+          + "without the topics, settings and ACLs after the corruption, save a copy of \(configuration.logDirectory), "
+          + "and run `streamsocial-broker --config FILE --metadata-is-complete` with this node's server.properties")
+    }
   }
 
   /// The file that a node leaves when it is removed from its cluster. Supervisors look for it, too.
