@@ -117,3 +117,13 @@ private func claim(_ manifest: Manifest?, epoch: Int32 = 2, _ change: (inout Upl
   ]
   #expect(states == [true, false, false, false, true])
 }
+
+@Test(arguments: [nil, Offset(5)]) func aMergePreservesWhatCompactionHasNotReached(cleanedUpTo: Offset?) {
+  var uploader = Uploader(id, epoch: LeaderEpoch(1), sweepInterval: .seconds(900), asideMs: -1)
+  _ = uploader.published(stored())
+  var log = Uploader.Log()
+  log.stableEnd = Offset(30)
+  log.cleanedUpTo = cleanedUpTo
+  let expected = (cleanedUpTo ?? .zero)..<Offset(20)
+  #expect(uploader.rangeToPreserve(in: .zero..<Offset(30), log) == expected)
+}

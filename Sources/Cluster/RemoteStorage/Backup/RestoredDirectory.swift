@@ -5,6 +5,7 @@ import Machine
 import Metadata
 import Primitives
 import Quorum
+import Redundancy
 import Tiering
 import Wire
 
@@ -99,7 +100,10 @@ struct RestoredDirectory {
     try directory.write(.replication, finished.mapValues(\.upperBound))
     if configuration.nodeID == plan.findings.nodes.brokers.first {
       let ledger = LossLedger(in: directory.path, bench.files)
-      ledger.inherit(plan.findings.dataLoss)
+      let unrestored = plan.findings.partitions.flatMap { partition in
+        partition.lost.map { DataLoss(.corrupt, partition.name, $0, at: plan.findings.restoredAt) }
+      }
+      ledger.inherit(plan.findings.dataLoss + unrestored)
       try ledger.flush()
     }
     try directory.markCleanShutdown(brokerEpoch: .none)

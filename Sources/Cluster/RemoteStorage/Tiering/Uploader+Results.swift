@@ -39,9 +39,12 @@ extension Uploader {
 
   /// The offsets of an upload that replace stored records, and so must have no gap. Compaction leaves gaps on purpose.
   package func rangeToPreserve(in upload: Range<Offset>, _ log: Log) -> Range<Offset> {
-    var storedEnd = log.cleanedUpTo == nil ? manifest?.end : nil
-    if flaw("a hole is uploaded over the backup") { storedEnd = nil }
-    return upload.clamped(to: .zero..<(storedEnd ?? .zero))
+    let nothing = upload.lowerBound..<upload.lowerBound
+    if flaw("a hole is uploaded over the backup") { return nothing }
+    // The renewal of a compacted log must proceed: this replica may have fetched gaps that another leader's compaction
+    // left.
+    guard let manifest, replacement(manifest, log) == nil else { return nothing }
+    return upload.clamped(to: min(log.cleanedUpTo ?? .zero, manifest.end)..<manifest.end)
   }
 
   /// Notes that the log has a gap which ends at `offset`.

@@ -180,7 +180,7 @@ package struct Uploader: Sendable {
   }
 
   /// The step that replaces pieces which are damaged, or have records that the log no longer has.
-  private func replacement(_ manifest: Manifest, _ log: Log) -> Step? {
+  func replacement(_ manifest: Manifest, _ log: Log) -> Step? {
     if let cleaned = log.cleanedUpTo {
       let isOutdated = cleaned > manifest.cleanedUpTo && renewal == .allowed
       let needsRenewal = isOutdated || !suspects.isEmpty || renewal.draft != nil
