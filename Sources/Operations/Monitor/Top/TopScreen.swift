@@ -190,7 +190,7 @@ public struct TopScreen: Sendable {
   private func advice(_ action: String) -> [TopText] {
     var sentence = action
     var command: [TopText] = []
-    if action.hasSuffix("`"), let begin = action.firstIndex(of: "`") {
+    if action.hasSuffix("`"), let begin = action.dropLast().lastIndex(of: "`") {
       sentence = String(action[..<begin])
       var line = TopText("    \(action[begin...].dropFirst().dropLast())")
       line.isNeverCut = true
