@@ -412,10 +412,13 @@ groups:
             STOPPED means that the group has no members: start its consumers. STALLED means that it has members, but
             they make no progress: read their logs. streamsocial groups describe shows which partition and which member.
 
+      # The counters cover brokers before 0.6, which do not store losses.
       # A group's series may begin above zero, and increase() does not see that. So new series count, too.
       - alert: RecordsGivenUp
         expr: >-
           count by(group) (
+            streamsocial_share_loss_records{job="kafka",cause="dropped"} > 0
+            or
             (increase(streamsocial_share_given_up_total{job="kafka"}[5m]) > 0
               unless increase(streamsocial_share_dead_letters_total{job="kafka"}[5m]) > 0)
             or
@@ -428,10 +431,13 @@ groups:
           description: >-
             They have reached the limit of deliveries. Read the workers' logs. To keep such records, set
             errors.deadletterqueue.topic.name with streamsocial groups config.
+            Review and acknowledge the loss with streamsocial losses.
 
       - alert: RecordsDeletedUnfinished
         expr: >-
           count by(group) (
+            streamsocial_share_loss_records{job="kafka",cause="expired"} > 0
+            or
             increase(streamsocial_share_lost_total{job="kafka"}[5m]) > 0
             or
             (streamsocial_share_lost_total{job="kafka"} > 0
@@ -444,6 +450,7 @@ groups:
           description: >-
             Start or add workers, or lengthen the retention of its topics. Delete the group if nobody needs it.
             streamsocial groups describe shows its members and partitions.
+            Review and acknowledge the loss with streamsocial losses.
 
       - alert: DeadLettersFailing
         expr: max by(group, reason) (streamsocial_share_dead_letters_failing{job="kafka"}) > 0

@@ -992,6 +992,26 @@ tests:
         expr: 'count by (group) (ALERTS{alertname="RecordsDeletedUnfinished",alertstate="firing"})'
         exp_samples: []
 
+  # A restart has reset the counters. The losses are acknowledged at 7 min.
+  - name: Losses of share groups outlast a restart
+    interval: 5s
+    input_series:
+      - {series: 'streamsocial_share_loss_records{job="kafka",group="mail",cause="dropped"}', values: '2x83 stale'}
+      - {series: 'streamsocial_share_loss_records{job="kafka",group="slow",cause="expired"}', values: '9x83 stale'}
+    promql_expr_test:
+      - eval_time: 6m
+        expr: 'count by (group) (ALERTS{alertname="RecordsGivenUp",alertstate="firing"})'
+        exp_samples: [{labels: '{group="mail"}', value: 1}]
+      - eval_time: 6m
+        expr: 'count by (group) (ALERTS{alertname="RecordsDeletedUnfinished",alertstate="firing"})'
+        exp_samples: [{labels: '{group="slow"}', value: 1}]
+      - eval_time: 8m
+        expr: 'count by (group) (ALERTS{alertname="RecordsGivenUp",alertstate="firing"})'
+        exp_samples: []
+      - eval_time: 8m
+        expr: 'count by (group) (ALERTS{alertname="RecordsDeletedUnfinished",alertstate="firing"})'
+        exp_samples: []
+
   # The topic for dead letters has no leader for a minute.
   - name: Dead letters cannot be written
     interval: 5s

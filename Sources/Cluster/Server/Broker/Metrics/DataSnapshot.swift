@@ -29,6 +29,8 @@ package struct DataSnapshot: Sendable {
   var mirrors: [MirrorStatus] = []
   var bucket: Tiers.Figures?
   var lostRanges = 0
+  /// Unacknowledged, also from before the broker's start.
+  var shareLosses: [DataLoss] = []
   var fetchSessions = 0
   var fetchSessionPartitions = 0
   var fetchSessionEvictions = 0
@@ -60,7 +62,9 @@ extension BrokerRole {
     result.shareSessions = handlers.shareFetch.sessionCount
     result.mirrors = handlers.mirrors.statuses
     result.bucket = backup?.figures
-    result.lostRanges = data.storage.losses.unacknowledged.count { $0.group == nil }
+    let losses = data.storage.losses.unacknowledged
+    result.lostRanges = losses.count { $0.group == nil }
+    result.shareLosses = losses.filter { $0.group != nil }
     result.fetchSessions = handlers.fetchSessions.cache.count
     result.fetchSessionPartitions = handlers.fetchSessions.cache.partitionCount
     result.fetchSessionEvictions = handlers.fetchSessions.cache.evictions

@@ -1,4 +1,6 @@
 import BrokerMetrics
+import Primitives
+import Redundancy
 import Sharing
 
 extension MetricsPage {
@@ -28,6 +30,21 @@ extension MetricsPage {
     for group in data.shares {
       guard let reason = group.letterTrouble else { continue }
       page.sample(1, PrometheusLabels("group", group.group).adding("reason", reason))
+    }
+    writeShareLosses(data.shareLosses)
+  }
+
+  private mutating func writeShareLosses(_ losses: [DataLoss]) {
+    page.metric("streamsocial_share_loss_records", .gauge, "Records that it has lost, until the loss is acknowledged.")
+    for cause in [DataLoss.Cause.dropped, .expired] {
+      var counts: [String: Int64] = [:]
+      for loss in losses where loss.cause == cause {
+        guard let group = loss.group else { continue }
+        counts[group] = counts[group, default: 0].adding(clamping: loss.count)
+      }
+      for (group, count) in counts.sorted(by: { $0.key < $1.key }) {
+        page.sample(count, PrometheusLabels("group", group).adding("cause", cause.rawValue))
+      }
     }
   }
 }
