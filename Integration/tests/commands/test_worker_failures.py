@@ -10,6 +10,7 @@ import sys
 
 import pytest
 
+from support import metrics
 from support.cluster import Cluster
 from support.commands import ok, run
 from support.paths import PROGRAM
@@ -147,6 +148,31 @@ def test_a_job_timeout_uses_an_attempt(queue):
     assert queue.next() == ("a", 2)
 
 
+def test_a_command_with_a_syntax_error_is_refused_and_uses_no_attempt(queue):
+    queue.send("a")
+    refused = run(*queue.command("--exec", 'echo ran\necho "oops', "-n", 1))
+    assert (refused.code, refused.text) == (2, "") and "not valid syntax" in refused.error
+    assert queue.next() == ("a", 1)
+
+
+def test_a_missing_program_stops_the_worker_and_names_the_record(queue):
+    queue.send("true", "no-such-program")
+    stopped = run(*queue.command("--exec", "sh"))
+    assert stopped.code == 1 and f"{queue.name}-0 offset 1" in stopped.error
+
+
+def test_advice_with_two_commands_puts_only_the_last_on_its_own_line(queue):
+    queue.send("a")
+    ok(*queue.command("--exec", "false", "-n", 5))
+
+    def commands():
+        lines = run(PROGRAM, "status", "-b", queue.cluster.bootstrap).text.splitlines()
+        return [line for line in lines if f"groups config {queue.name}" in line]
+
+    (command,) = until(commands, 60, "the alert fires")
+    assert "`" not in command
+
+
 def test_the_input_stays_complete_when_the_worker_is_killed(queue):
     queue.send("x" * 300_000)
     worker = queue.start("--exec", f"{WAIT_FOR_GO}; wc -c >part; mv part size")
@@ -221,8 +247,12 @@ def test_the_alert_about_a_dropped_job_survives_a_restart_until_it_is_acknowledg
     cluster.make_whole()
     (after,) = until(alerting, 60, "the alert fires again")
     assert (before["rejected"], after["rejected"]) == (1, 0) and after["counted_since"] > before["counted_since"]
+    url = cluster.status()["brokers"][0]["metrics_url"]
+    sample = f'streamsocial_share_loss_records{{group="{queue.name}",cause="dropped"}} 1'
+    until(lambda: sample in metrics.get(url)[2], 30, "the metrics show the loss")
     queue.cli("losses", "--acknowledge")
     assert not alerting()
+    until(lambda: sample not in metrics.get(url)[2], 30, "the metrics drop the loss")
 
 
 @pytest.mark.long

@@ -24,10 +24,19 @@ struct JobCommand: Sendable {
   /// The system limits the size of a variable.
   private static let longestKeyBytes = 64 << 10
 
+  /// Blocks while the shell parses the command and prints any syntax error, which would fail every job.
+  static func hasValidSyntax(_ text: String) throws(ClusterError) -> Bool {
+    // Older versions of dash run the argument of -c despite -n.
+    let shell = try startShell(["-n"], input: Array(text.utf8))
+    pollUntil { shell.exit != nil }
+    return shell.exit == .code(0)
+  }
+
   /// Blocks until the command has ended. Throws if the worker's environment has failed, so that any job would fail.
   func run(_ job: LockedRecord) throws(ClusterError) -> Outcome {
     var processes = Descendants()
-    let child = try start(job)
+    let child = try Self.startShell(
+      ["-c", text], input: job.record.value ?? [], environment: Self.environment(of: job))
     processes.processGroup = child.processID
     let isInTime = pollUntil(timeout: timeout) {
       _ = reap_children(child.processID)
@@ -42,7 +51,11 @@ struct JobCommand: Sendable {
     guard let end else { return isInTime ? .interrupted : .failed(reason: "exceeded --job-timeout") }
     switch end {
     case .code(Self.rejectingCode): return .rejected
-    case .code(126), .code(127): throw Self.stop(because: "the shell cannot run the command of --exec (\(end))")
+    case .code(126), .code(127):
+      throw Self.stop(
+        because: "the shell cannot run the command of --exec for \(job.record.topicPartition) offset "
+          + "\(job.record.offset) (\(end)). If the record is at fault, make the command exit with "
+          + "\(Self.rejectingCode) for it")
     // A service manager may signal the command together with the worker.
     default: return shutdown.hasBegun ? .interrupted : .failed(reason: "\(end)")
     }
@@ -53,14 +66,15 @@ struct JobCommand: Sendable {
   }
 
   /// The input is a file, because a pipe would end early, and without an error, if the worker died.
-  private func start(_ job: LockedRecord) throws(ClusterError) -> ChildProcess {
+  private static func startShell(
+    _ arguments: [String], input bytes: [UInt8], environment: [(name: String, value: String)] = []
+  ) throws(ClusterError) -> ChildProcess {
     let input = open_anonymous_file()
     defer { if input >= 0 { close(input) } }
-    guard input >= 0, Terminal.write(job.record.value ?? [], to: input), lseek(input, 0, SEEK_SET) == 0 else {
+    guard input >= 0, Terminal.write(bytes, to: input), lseek(input, 0, SEEK_SET) == 0 else {
       throw Self.stop(because: "cannot store the command's input: \(errorText())")
     }
-    var command = ChildProcess.Command(
-      "/bin/sh", ["-c", text], environment: Self.environment(of: job), outputFile: nil)
+    var command = ChildProcess.Command("/bin/sh", arguments, environment: environment, outputFile: nil)
     command.inputFile = input
     return try ChildProcess(command)
   }

@@ -44,6 +44,9 @@ struct ShareLoop: Sendable {
       ),
     ]
     if let refusal = refusals.first(where: \.0) { throw UsageError(refusal.1, path: arguments.path) }
+    if arguments.has(Consume.exec), try !JobCommand.hasValidSyntax(arguments[Consume.exec]) {
+      throw UsageError("the command of --exec is not valid syntax for /bin/sh", path: arguments.path)
+    }
   }
 
   func run() async throws {
