@@ -25,7 +25,8 @@ struct StatusReportTests {
     let names = "verdict reasons sentence failures_tolerated controller dashboard_url brokers topics"
     let later =
       " share_groups racks rack_failures_tolerated voters controllers moves"
-      + " mirrors lost_replicas topics_without_spare machine_failures_tolerated one_machine unsynced_topics power_cut"
+      + " mirrors lost_replicas data_loss topics_without_spare machine_failures_tolerated"
+      + " one_machine unsynced_topics power_cut"
     #expect(members.map(\.0).joined(separator: " ") == names + later)
     let json = JSON.object(members)
     #expect(json["verdict"] == "degraded" && json["sentence"]?.string?.hasPrefix("DEGRADED") == true)
