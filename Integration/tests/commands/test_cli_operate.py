@@ -49,7 +49,6 @@ def test_a_demo_is_broken_by_hand_and_still_checks_everything(engine, port, plac
         # Without two brokers, the demo's warm-up would never be acknowledged.
         until(lambda: has_events(place), 60, "the load has begun")
         ok(PROGRAM, "pause", 3, "--data-dir", place)
-        assert states(place)[3] == "paused"
         out, _ = demo.communicate(timeout=150)
         result = json.loads(out)
         assert demo.returncode == 0, result["reasons"]
@@ -75,6 +74,8 @@ def test_up_and_down_twice(engine, port, place):
         second = run(PROGRAM, *up)
         assert second.code == 1 and f"already running in {place}" in second.error
         assert (place / "supervisor.log").read_text() == "what it said\n"
+        ok(PROGRAM, "pause", 1, "--data-dir", place)
+        assert states(place)[1] == "paused"
         assert "Killed broker 1" in ok(PROGRAM, "kill", 1, "--data-dir", place).text
         until(lambda: states(place).get(1) == "stopped", 30, "broker 1 is gone")
         degraded = run(PROGRAM, "status", "--data-dir", place)
