@@ -12,7 +12,7 @@ import Testing
   let simulations: [any FlawedSimulation.Type] = [
     RaftSimulation.self, ErasureSimulation.self, ConsumerSimulation.self, DatabaseSimulation.self, NodeSimulation.self,
     GrowthSimulation.self, BucketSimulation.self, RegionSimulation.self, TieredRegionSimulation.self,
-    PowerSimulation.self, WorldSimulation.self,
+    PowerSimulation.self, CorruptionSimulation.self, WorldSimulation.self,
   ]
   let planted = Set(simulations.flatMap { keys(of: $0) })
   let lines = try String(contentsOf: projectFile("scripts/flaw-seeds.txt"), encoding: .utf8).split(separator: "\n")
