@@ -1,5 +1,6 @@
 """The order of the tests. Those of a file stay together, because they share a cluster."""
 
+import math
 import random
 
 import pytest
@@ -26,7 +27,7 @@ def pytest_collection_modifyitems(config: pytest.Config, items: list[pytest.Item
         items[:] = [item for item in items if not item.get_closest_marker("alone")]
         long_files = {item.path for item in items if item.get_closest_marker("long")}
         seconds = stored_durations()
-        items.sort(key=lambda item: (item.path not in long_files, -seconds.get(item.path.name, 0)))
+        items.sort(key=lambda item: (item.path not in long_files, -seconds.get(item.path.name, math.inf)))
     if (seed := config.getoption("--shuffle")) is not None:
         # A place depends only on the seed and the name. So one file can be repeated in the order that it had.
         items.sort(key=lambda item: [random.Random(f"{seed} {name}").random() for name in (item.path.name, item.name)])

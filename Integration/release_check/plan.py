@@ -86,12 +86,14 @@ def deployment_steps(containers: str) -> list[Step]:
 def pytest_steps() -> list[Step]:
     long_tests = "Integration/run --no-skips --processes 3 -m 'long and not core and not release'"
     setup = "scripts/setup --tests --bucket --quiet"
+    sequences = "UP_SEQUENCES=200 Integration/run --no-skips -n 4 test_up_sequences.py"
     return [
         *(
             on_shipped_build(f"long-{area}", f"{setup} && {long_tests} tests/{area}", *EVERYTHING)
             for area in TEST_AREAS
         ),
         on_shipped_build("slowest-tests", "scripts/test-slowest", *EVERYTHING),
+        on_shipped_build("up-sequences", f"{setup} && {sequences}", *PYTEST, "Integration/tests/commands"),
         on_shipped_build("applications", "scripts/test-applications --no-skips", *PYTEST, "Integration/applications"),
         on_shipped_build(
             "benchmarks", "scripts/test-benchmarks", *PYTEST, "Integration/tiny_runs", "Benchmarks", "scripts/benchmark"
@@ -129,6 +131,7 @@ def checks(previous: str | None = None, containers: str = "docker", soak_minutes
         *seed_slices("seeds-world", "--world", 2000),
         *seed_slices("seeds-nodes", "--nodes", 1000),
         *seed_slices("seeds-power", "--power", 1000),
+        *seed_slices("seeds-corruption", "--corruption", 500),
         *seed_slices("seeds-quorum", "--quorum", 10_000, size=2000),
         *seed_slices("seeds-growth", "--growth", 200),
         *seed_slices("seeds-regions", "--regions", 200),

@@ -30,6 +30,7 @@ from support.waiting import until
 
 pytestmark = [
     pytest.mark.long,
+    pytest.mark.core,
     pytest.mark.embedded_only,
     pytest.mark.skipif(not store.MINIO.exists(), reason=f"skipped: {store.MINIO_MISSING}"),
 ]

@@ -90,6 +90,13 @@ def test_all_tests_share_one_build(tree):
     assert sum("--skip-build" in call for call in calls) == 6 and sum(call.startswith("run ") for call in calls) == 2
 
 
+def test_ci_leaves_out_only_long_integration_tests(tree):
+    run(tree, "streamsocial")
+    everything, ci = (set(run(tree, "scripts/test", mode)[1]) for mode in ("--all", "--ci"))
+    assert everything - ci == {"run --processes 3 -m not release"}
+    assert ci - everything == {"run --processes 3 -m (core or not long) and not release"}
+
+
 def test_a_failed_run_goes_on_and_ends_with_the_first_error_of_each_failure(tree):
     first, second = (f"✘ Test adds() recorded an issue at A.swift:{line}:5: Expectation failed" for line in (1, 2))
     (tree / "failures").write_text(f"{first}\n{second}\n")
