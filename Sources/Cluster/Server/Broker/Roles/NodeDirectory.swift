@@ -119,11 +119,11 @@ struct NodeDirectory {
     do {
       return try MetadataLog(
         directory: path, files: files, wasCleanShutdown: wasCleanShutdown, wallClock: { loop.wallClock },
-        newestEpoch: stateFile.newestEpoch()
-      ) { () throws(FileError) in
-        if refusesLoss { throw refusal }
-        try stateFile.markIncomplete()
-      }
+        newestEpoch: stateFile.newestEpoch(),
+        beforeLoss: { () throws(FileError) in
+          if refusesLoss { throw refusal }
+          try stateFile.markIncomplete()
+        })
     } catch LogError.file(refusal) {
       throw ConfigurationError(
         "the metadata log in \(path) is corrupt, and no other controller has a replica. Restore a backup. To start "
