@@ -32,9 +32,12 @@ final class WebhookReceiver: Sendable {
     port = listener.port
     self.statuses = Mutex(statuses)
     (requests, arrived) = AsyncStream.makeStream()
+    // The thread outlives this object. With the closed descriptor's number, it could accept another test's connection.
+    let descriptor = dup(listener.descriptor)
     let serve = { @Sendable [weak self] in
+      defer { _ = close(descriptor) }
       while true {
-        let connection = accept(listener.descriptor, nil, nil)
+        let connection = accept(descriptor, nil, nil)
         guard connection >= 0 else { return }
         guard let self else {
           _ = close(connection)
