@@ -63,7 +63,11 @@ def live(gateway: GatewayClient, count: int, seed: int) -> list[str]:
         events = [event() for _ in range(20)]
         answers = gateway.ask("POST", "/v1/events", json.dumps([*events, events[0]]))[2]
         for sent, answer in zip(events, answers[:-1], strict=True):
-            assert "at" in answer or answer["error"]["code"] in ("blocked", "post_deleted", "handle_taken"), answer
+            refusals = ["blocked", "post_deleted", "handle_taken"]
+            if sent["type"] in BONDS:
+                # A late event is refused if it would undo a newer one.
+                refusals.append("superseded")
+            assert "at" in answer or answer["error"]["code"] in refusals, answer
             if "post_id" in answer:
                 posts.append((sent["user_id"], answer["post_id"]))
     return [post for _, post in posts]
