@@ -188,7 +188,7 @@ let remoteStorage: [Target] = part(
       "Backup",
       [
         "Primitives", "Machine", "JSON", "Wire", "Records", "Settings", "Metadata", "CommitLog", "Consensus", "Quorum",
-        "Histories", "Tiering", "BackupRounds", "Broker", "Sharing", "LogStore", "Redundancy",
+        "Histories", "Tiering", "BackupRounds", "Sharing", "LogStore", "Redundancy", "NodeConfiguration",
       ], settings: testable),
   ])
 
@@ -210,20 +210,24 @@ let server: [Target] = part(
   "Sources/Cluster/Server",
   [
     library(
+      "NodeConfiguration",
+      ["Primitives", "Machine", "Wire", "Settings", "Security", "WebTokens", "CommitLog", "Consensus", "Quorum"],
+      settings: testable),
+    library(
       "Broker",
       [
         "MirrorLinks", "BackupRounds",
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
         "LogStore", "Consensus", "Controller", "Groups", "Transactions", "Peers", "Quorum", "Partitions", "Histories",
         "Coordination", "Patterns", "ProcessResources", "Signatures", "Mirroring", "Tiering", "JSON", "WebTokens",
-        "Secrets", "Redundancy", "Sharing",
+        "Secrets", "Redundancy", "Sharing", "NodeConfiguration",
       ], settings: testable),
     library(
       "BrokerProcess",
       [
         "IdentityProviders", "Backup", "BackupRounds", "CommandLineTool",
         "Broker", "CommitLog", "EventLoop", "HTTPServer", "Machine", "BrokerMetrics", "PosixFiles", "Primitives",
-        "ProcessResources", "Libc", "CRelease", "S3", "Settings", "JSON", "Secrets",
+        "ProcessResources", "Libc", "CRelease", "S3", "Settings", "JSON", "Secrets", "NodeConfiguration",
       ], settings: testable),
   ])
 
@@ -244,7 +248,9 @@ let client: [Target] = part(
     library(
       "ClusterConnection",
       ["ClusterQueries", "KafkaClient", "Primitives", "Wire", "Settings", "Libc"]),
-    library("KafkaTestCluster", ["Broker", "EventLoop", "Machine", "PosixFiles", "Primitives", "ProcessResources"]),
+    library(
+      "KafkaTestCluster",
+      ["Broker", "EventLoop", "Machine", "PosixFiles", "Primitives", "ProcessResources", "NodeConfiguration"]),
   ])
 
 /// The social network, which uses a cluster only through Kafka's protocol.
@@ -356,7 +362,7 @@ let verification: [Target] = part(
         "ClusterQueries", "Erasure", "Sinks", "Social", "Backup",
         "Primitives", "Machine", "SimulatedMachine", "Wire", "Records", "CommitLog", "Consensus", "Controller",
         "Metadata", "Groups", "Peers", "Checker", "Broker", "Settings", "Security", "Takeover", "Redundancy", "Tiering",
-        "LogStore", "Sharing",
+        "LogStore", "Sharing", "NodeConfiguration",
       ]),
     library(
       "ConsumerSimulator",
@@ -528,7 +534,7 @@ let testParts: [[Target]] = [
         "BackupTests",
         [
           "Backup", "Broker", "CommitLog", "Machine", "Metadata", "Primitives", "Quorum", "Records", "SimulatedMachine",
-          "Tiering", "Wire", "BackupRounds", "Sharing",
+          "Tiering", "Wire", "BackupRounds", "Sharing", "NodeConfiguration",
         ]),
       tests("PeersTests", ["Peers", "Primitives"]),
       tests(
@@ -546,13 +552,13 @@ let testParts: [[Target]] = [
         [
           "Broker", "BrokerProcess", "CommitLog", "Controller", "Metadata", "Partitions", "Machine", "BrokerMetrics",
           "PosixFiles", "Primitives", "ProcessResources", "Settings", "SimulatedMachine", "Wire", "Security", "Quorum",
-          "Tiering", "Sharing",
+          "Tiering", "Sharing", "NodeConfiguration",
         ]),
       tests(
         "NodeTests",
         [
           "Broker", "Metadata", "Partitions", "Peers", "Machine", "Primitives", "Records", "SimulatedMachine",
-          "Simulator", "Wire", "Secrets", "Sharing",
+          "Simulator", "Wire", "Secrets", "Sharing", "NodeConfiguration",
         ]),
     ]),
   part(
@@ -606,7 +612,7 @@ let testParts: [[Target]] = [
         name: "HostileBytes",
         dependencies: [
           "KafkaVectors", "Primitives", "Machine", "SimulatedMachine", "Wire", "Settings", "Records", "CommitLog",
-          "Consensus", "Controller", "Groups", "Transactions", "Metadata", "Quorum", "Broker",
+          "Consensus", "Controller", "Groups", "Transactions", "Metadata", "Quorum", "Broker", "NodeConfiguration",
         ], swiftSettings: strict),
       .executableTarget(
         name: "hostile-bytes", dependencies: ["HostileBytes"], swiftSettings: strict),

@@ -1,6 +1,7 @@
 import Broker
 import EventLoop
 import Machine
+import NodeConfiguration
 import PosixFiles
 import Primitives
 import Synchronization

@@ -13,6 +13,7 @@ import Wire
 
 @testable import Backup
 @testable import Broker
+@testable import NodeConfiguration
 
 let day: Int64 = 86_400_000
 

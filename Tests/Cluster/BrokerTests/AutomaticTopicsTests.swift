@@ -1,4 +1,5 @@
 import Controller
+import NodeConfiguration
 import Testing
 
 @testable import Broker

@@ -1,3 +1,4 @@
+import NodeConfiguration
 import Primitives
 import Security
 import Settings
@@ -90,7 +91,7 @@ import Testing
     zeros["max.connections.per.ip.overrides"] = "::1:5"
     let one = ConnectionQuotas.Limits(SettingSources(file: zeros))
     #expect(one.perAddress == 0 && one.overrides == ["0:0:0:0:0:0:0:1": 5])
-    for bad in ["x", "a:", "a:-1", ":5", "a:99999999999"] { #expect(ConnectionQuotas.Limits.overrides(bad) == nil) }
+    for bad in ["x", "a:", "a:-1", ":5", "a:99999999999"] { #expect(BrokerConfiguration.connectionLimits(bad) == nil) }
   }
 
   @Test func onlyBatchesMakeLargeFrames() {

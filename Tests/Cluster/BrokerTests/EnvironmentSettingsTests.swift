@@ -2,6 +2,7 @@ import Primitives
 import Testing
 
 @testable import Broker
+@testable import NodeConfiguration
 
 private func settings(_ variables: [String: String], file: String = "") throws -> BrokerConfiguration {
   var properties = PropertiesFile(file, name: "f")

@@ -4,6 +4,7 @@ import Settings
 import Testing
 
 @testable import Broker
+@testable import NodeConfiguration
 
 private let secure = """
   listeners=EXT://127.0.0.1:1,CONTROLLER://127.0.0.1:2

@@ -2,6 +2,7 @@ import Settings
 import Testing
 
 @testable import Broker
+@testable import NodeConfiguration
 
 /// Listeners and voters mean what they mean to Kafka.
 @Suite struct ListenerTests {

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import Broker
+@testable import NodeConfiguration
 
 @Suite struct NodeUsersTests {
   private let superUsers = ["admin", "node-1", "node-2", "kafka", "CN=one"]
@@ -15,7 +16,7 @@ import Testing
         listener.security.protocol.map=CLIENTS:SASL_SSL,NODES:\(security),CONTROLLER:\(security)
         inter.broker.listener.name=NODES
         log.dirs=/d
-        authorizer.class.name=\(AccessControl.standardAuthorizer)
+        authorizer.class.name=\(BrokerConfiguration.standardAuthorizer)
         super.users=\(superUsers.map { "User:" + $0 }.joined(separator: ";"))
         listener.name.clients.scram-sha-512.sasl.jaas.config=ScramLoginModule required user_admin="a";
         \(line)

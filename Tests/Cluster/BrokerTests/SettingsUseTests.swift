@@ -1,4 +1,5 @@
 import CommitLog
+import NodeConfiguration
 import Primitives
 import Settings
 import Testing

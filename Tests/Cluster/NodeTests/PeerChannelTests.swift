@@ -1,4 +1,5 @@
 import Machine
+import NodeConfiguration
 import Peers
 import Primitives
 import Secrets

@@ -1,5 +1,6 @@
 import KafkaVectors
 import Metadata
+import NodeConfiguration
 import Primitives
 import Quorum
 import Records

@@ -21,7 +21,7 @@ private let broker: Set<String> = [
 private let composition: Set<String> = [
   "Backup", "BackupRounds",
   "LogStore", "Peers", "Quorum", "Partitions", "Coordination", "Broker", "SimulatedMachine", "Simulator", "Takeover",
-  "MirrorLinks", "ClusterQueries", "Erasure/Cluster", "Journaling",
+  "MirrorLinks", "ClusterQueries", "Erasure/Cluster", "Journaling", "NodeConfiguration",
 ]
 private let system: Set<String> = ["Libc", "Glibc", "Darwin", "MachO", "Synchronization"]
 private let foundation: Set<String> = ["Foundation", "FoundationEssentials"]
@@ -86,7 +86,7 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
 
 /// Mirrors and the running backup reach their broker only through `MirrorHost` and `QuorumLink`.
 @Test func mirrorsAndTheBackupDoNotKnowTheirBroker() throws {
-  for name in ["MirrorLinks", "BackupRounds"] {
+  for name in ["MirrorLinks", "BackupRounds", "Backup"] {
     let module = try #require(try table().module(name))
     #expect(!module.dependencies.contains("Broker"), "\(name)")
   }
@@ -165,7 +165,7 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
 private let reached = [
   "Backup", "BackupRounds",
   "Wire", "Records", "CommitLog", "Consensus", "Controller", "Replication", "Groups", "Transactions", "Metadata",
-  "LogStore", "Journaling", "Peers", "MirrorLinks", "Histories", "Sharing",
+  "LogStore", "Journaling", "Peers", "MirrorLinks", "Histories", "Sharing", "NodeConfiguration",
   "Quorum", "Partitions", "Coordination", "Broker", "WireFormat", "Mirroring", "Tiering",
 ]
 

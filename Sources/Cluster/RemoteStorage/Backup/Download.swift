@@ -1,6 +1,6 @@
-import Broker
 import CommitLog
 import Machine
+import NodeConfiguration
 import Primitives
 import Records
 import Tiering
@@ -9,12 +9,10 @@ import Tiering
 package struct Download: Sendable {
   package var partitions = 0
   package var bytes = 0
-}
 
-extension Node {
   /// Brings all records of a stopped node back from the bucket, and keeps them on its disk. Then Apache Kafka can start
   /// on its directory.
-  package static func download(
+  package static func run(
     _ configuration: BrokerConfiguration, from store: any ObjectStore, _ bench: Workbench
   ) throws -> Download {
     let directory = LogDirectory(path: configuration.logDirectory, fileSystem: bench.files)
@@ -72,7 +70,7 @@ extension BucketTool {
   /// Appends the batches from the log's end up to `end`, after checking their objects.
   ///
   /// - Parameter visit: gets each piece's batches and index.
-  func download(
+  func run(
     _ manifest: Manifest, upTo end: Offset, into log: PartitionLog,
     visit: (UnsafeRawBufferPointer, PieceIndex) -> Void = { _, _ in }
   ) throws {

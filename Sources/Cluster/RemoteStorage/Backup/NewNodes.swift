@@ -1,5 +1,4 @@
 import BackupRounds
-import Broker
 import Consensus
 import Metadata
 import Primitives

@@ -1,4 +1,3 @@
-import Broker
 import Machine
 import Primitives
 import Tiering

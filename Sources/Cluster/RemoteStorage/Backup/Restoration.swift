@@ -1,7 +1,7 @@
-import Broker
 import CommitLog
 import Machine
 import Metadata
+import NodeConfiguration
 import Primitives
 import Tiering
 
@@ -67,7 +67,7 @@ package struct Restoration {
   /// Throws if the directory has data. Returns the findings if an earlier command has finished this node.
   package func checkDirectory() throws -> RestoreFindings? {
     let path = configuration.logDirectory
-    let mark = Node.restoreMark(in: path)
+    let mark = BrokerConfiguration.restoreMark(in: path)
     let content = try bench.files.list(path).filter { name in
       name != ".lock" && name != "lost+found" && !"\(path)/\(name)".hasPrefix(mark)
     }

@@ -1,8 +1,8 @@
-import Broker
 import CommitLog
 import LogStore
 import Machine
 import Metadata
+import NodeConfiguration
 import Primitives
 import Quorum
 import Redundancy
@@ -21,7 +21,7 @@ struct RestoredDirectory {
   private var markedAt: Int64 = 0
 
   private var bench: Workbench { plan.bucket.bench }
-  private var markPath: String { Node.restoreMark(in: directory.path) }
+  private var markPath: String { BrokerConfiguration.restoreMark(in: directory.path) }
   private var diskID: UUID128 { plan.findings.disk(of: configuration.nodeID) }
 
   /// The directory must be empty, or have the mark. It keeps only the logs that were finished for this plan.
@@ -112,7 +112,7 @@ struct RestoredDirectory {
     try directory.createFolder(of: name, topicID: .metadataTopic)
     try MetadataLog.found(
       in: directory.folder(of: name), snapshot: catalog.snapshot, end: catalog.end, files: bench.files)
-    try Node.declareMetadataComplete(configuration, of: plan.bucket.cluster, files: bench.files, random: bench.random)
+    try configuration.declareMetadataComplete(of: plan.bucket.cluster, files: bench.files, random: bench.random)
     try plan.noteRestored(configuration.nodeID)
     try bench.files.unlink(markPath)
     try bench.files.syncDirectory(directory.path)

@@ -1,6 +1,6 @@
-import Broker
 import CommitLog
 import Machine
+import NodeConfiguration
 import Primitives
 import Records
 import Tiering

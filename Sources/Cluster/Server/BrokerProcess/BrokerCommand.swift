@@ -4,6 +4,7 @@ import CommitLog
 import EventLoop
 import Libc
 import Machine
+import NodeConfiguration
 import Primitives
 
 extension BrokerProcess {

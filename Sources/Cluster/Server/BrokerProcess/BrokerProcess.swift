@@ -2,6 +2,7 @@ import Broker
 import EventLoop
 import Libc
 import Machine
+import NodeConfiguration
 import PosixFiles
 import Primitives
 import ProcessResources
@@ -89,11 +90,11 @@ public final class BrokerProcess {
     endProcess(1)
   }
 
-  /// See `Node.declareMetadataComplete`. The node must not run.
+  /// See `BrokerConfiguration.declareMetadataComplete`. The node must not run.
   static func declareMetadataComplete(_ configuration: BrokerConfiguration) throws {
     try makeDirectories(configuration.logDirectory)
     let lock = try LockedDirectory(configuration.logDirectory)
-    try Node.declareMetadataComplete(configuration, files: PosixFileSystem(), random: .ofThisProcess())
+    try configuration.declareMetadataComplete(files: PosixFileSystem(), random: .ofThisProcess())
     withExtendedLifetime(lock) {}
   }
 

@@ -3,6 +3,7 @@ import BrokerMetrics
 import EventLoop
 import HTTPServer
 import Machine
+import NodeConfiguration
 import PosixFiles
 import Primitives
 import ProcessResources

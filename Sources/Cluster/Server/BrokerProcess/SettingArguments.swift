@@ -1,6 +1,7 @@
 import Broker
 import IdentityProviders
 import Libc
+import NodeConfiguration
 import Primitives
 import Secrets
 

@@ -1,5 +1,6 @@
 import Broker
 import Machine
+import NodeConfiguration
 import Peers
 import Primitives
 import SimulatedMachine

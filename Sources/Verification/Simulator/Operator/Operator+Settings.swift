@@ -1,5 +1,6 @@
 import Backup
 import Broker
+import NodeConfiguration
 import Primitives
 
 /// The deeds that change settings, the bucket and clocks.
@@ -28,7 +29,7 @@ extension Operator {
       stop(storm.present)
       for index in storm.clients.brokers {
         try storm.runCommand(on: cluster.hosts[index], of: cluster) { bench in
-          _ = try Node.download(cluster.configuration(index), from: bucket, bench)
+          _ = try Download.run(cluster.configuration(index), from: bucket, bench)
         }
       }
     }

@@ -1,13 +1,11 @@
 import Machine
+import NodeConfiguration
 import Primitives
 import Security
 
 /// A listener's authorizer, with its counters and the log of denials. There is none without `authorizer.class.name`. It
 /// belongs to the listener's loop.
 final class AccessControl {
-  /// The only authorizer that is supported, by Kafka's name.
-  static let standardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
-
   let authorizer: Authorizer
   fileprivate let nodeNames: NodeNames?
   private(set) var counts = AccessCounts()

@@ -1,4 +1,5 @@
 import Machine
+import NodeConfiguration
 import Primitives
 import Security
 import Settings

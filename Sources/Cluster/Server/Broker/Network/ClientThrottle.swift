@@ -1,3 +1,4 @@
+import NodeConfiguration
 import Primitives
 import Security
 

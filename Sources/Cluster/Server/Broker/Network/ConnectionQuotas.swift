@@ -1,3 +1,4 @@
+import NodeConfiguration
 import Primitives
 import Security
 import Settings
@@ -64,22 +65,9 @@ extension ConnectionQuotas.Limits {
   /// Reads the limits from the cluster's dynamic settings, or else from the broker's file.
   init(_ settings: SettingSources) {
     all = max(1, settings.integer(.maxConnections))
-    overrides = Self.overrides(settings.value(.maxConnectionsPerIPOverrides)?.text ?? "") ?? [:]
+    overrides = BrokerConfiguration.connectionLimits(settings.value(.maxConnectionsPerIPOverrides)?.text ?? "") ?? [:]
     // Without an address that may connect, zero would keep everybody out.
     perAddress = max(overrides.isEmpty ? 1 : 0, settings.integer(.maxConnectionsPerIP))
     newPerSecond = max(1, settings.integer(.maxConnectionCreationRate))
-  }
-
-  /// Parses `address:limit,address:limit`. Nil if the text is invalid. An IPv6 address may be in brackets.
-  package static func overrides(_ text: String) -> [String: Int]? {
-    var result: [String: Int] = [:]
-    for part in text.split(separator: ",") {
-      guard let (address, limit) = part.filter({ !$0.isWhitespace }).hostAndNumber(Int32.self), limit >= 0,
-        !address.isEmpty
-      else { return nil }
-      let known = InternetAddress(address.lowercased() == "localhost" ? "127.0.0.1" : address)
-      result[known?.description ?? address] = Int(limit)
-    }
-    return result
   }
 }

@@ -1,4 +1,5 @@
 import Metadata
+import NodeConfiguration
 import Partitions
 import Primitives
 import Security

@@ -1,4 +1,5 @@
 import Machine
+import NodeConfiguration
 import Security
 import Settings
 import WebTokens

@@ -1,21 +1,10 @@
 import Machine
+import NodeConfiguration
 import Primitives
 import Security
 import Wire
 
-/// The names that nodes log in with: `streamsocial.node.principal`, in which `{id}` stands for a node's id.
-///
-/// If this is set, a node can speak only for itself, and no other client can speak for a node.
-struct NodeNames: Sendable {
-  private let beginning: String
-  private let end: String
-
-  init?(_ template: String) {
-    guard let place = template.firstRange(of: "{id}") else { return nil }
-    beginning = String(template[..<place.lowerBound])
-    end = String(template[place.upperBound...])
-  }
-
+extension NodeNames {
   /// The node's id. Nil if this is not a node.
   func node(of principal: Principal) -> Int32? { principal.forms.compactMap { node(named: $0.description) }.first }
 

@@ -1,5 +1,6 @@
 import Machine
 import Metadata
+import NodeConfiguration
 import Primitives
 import Quorum
 import Security

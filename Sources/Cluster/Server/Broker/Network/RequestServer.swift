@@ -1,6 +1,7 @@
 import BrokerMetrics
 import Machine
 import Metadata
+import NodeConfiguration
 import Partitions
 import Primitives
 import Quorum

@@ -1,5 +1,6 @@
 import BackupRounds
 import Machine
+import NodeConfiguration
 import Partitions
 import Peers
 import Primitives

@@ -1,4 +1,5 @@
 import Machine
+import NodeConfiguration
 import Quorum
 
 /// The handlers on the controllers' listener.

@@ -2,6 +2,7 @@ import CommitLog
 import Consensus
 import LogStore
 import Machine
+import NodeConfiguration
 import Primitives
 import Quorum
 import Wire
@@ -34,7 +35,7 @@ struct NodeDirectory {
           + "node's settings, and run `streamsocial join`. To keep the id, empty it and run "
           + "`streamsocial nodes admit \(configuration.nodeID)`")
     }
-    guard !machine.files.exists(Node.restoreMark(in: path)) else {
+    guard !machine.files.exists(BrokerConfiguration.restoreMark(in: path)) else {
       throw ConfigurationError("the restore of \(path) was interrupted; run `streamsocial restore` again")
     }
     let reserve = DiskReserve(machine.files, in: path)

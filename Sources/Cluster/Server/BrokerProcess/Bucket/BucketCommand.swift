@@ -6,6 +6,7 @@ import EventLoop
 import JSON
 import Libc
 import Machine
+import NodeConfiguration
 import PosixFiles
 import Primitives
 import S3
@@ -180,7 +181,7 @@ package struct BucketCommand {
 
   private func download(_ nodes: [BrokerConfiguration], _ stores: [any ObjectStore], _ text: RestoreText) throws {
     for (node, store) in zip(nodes, stores) {
-      let done = try Node.download(node, from: store, bench)
+      let done = try Download.run(node, from: store, bench)
       show(
         ["node": node.nodeID.rawValue.json, "partitions": done.partitions.json, "bytes": done.bytes.json],
         "Node \(node.nodeID) has all its records on its disk. Downloaded: \(done.bytes) bytes of \(done.partitions) "

@@ -1,6 +1,7 @@
 import Backup
 import Broker
 import CommandLineTool
+import NodeConfiguration
 import Primitives
 import Settings
 

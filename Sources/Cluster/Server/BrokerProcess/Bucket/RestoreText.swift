@@ -2,6 +2,7 @@ import Backup
 import BackupRounds
 import Broker
 import CommandLineTool
+import NodeConfiguration
 import Primitives
 import Settings
 

@@ -5,7 +5,7 @@ import Settings
 
 extension BrokerConfiguration {
   /// The `ssl.*` settings of a listener, with the files that they name.
-  func tlsSettings(of listener: Endpoint, _ files: any FileSystem) throws(ConfigurationError) -> TLSSettings {
+  package func tlsSettings(of listener: Endpoint, _ files: any FileSystem) throws(ConfigurationError) -> TLSSettings {
     var values: [String: String] = [:]
     for name in TLSSettings.names {
       values[name] = BrokerSettings.table[name].flatMap { value($0, of: listener) }?.description

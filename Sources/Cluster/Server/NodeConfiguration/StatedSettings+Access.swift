@@ -1,3 +1,4 @@
+import Primitives
 import Security
 import Settings
 
@@ -5,7 +6,7 @@ import Settings
 extension StatedSettings {
   /// Nil if everybody may do everything.
   mutating func authorizer() -> Authorizer? {
-    let (setting, standard) = (Setting.authorizerClassName, AccessControl.standardAuthorizer)
+    let (setting, standard) = (Setting.authorizerClassName, BrokerConfiguration.standardAuthorizer)
     guard let name = text(setting) else {
       if isStated(.superUsers) {
         warn(.superUsers, "super.users has no effect without \(setting)=\(standard)")
@@ -51,7 +52,7 @@ extension StatedSettings {
 
   mutating func checkConnectionLimits() {
     let setting = Setting.maxConnectionsPerIPOverrides
-    let overrides = ConnectionQuotas.Limits.overrides(text(setting) ?? "")
+    let overrides = BrokerConfiguration.connectionLimits(text(setting) ?? "")
     if overrides?.keys.allSatisfy({ InternetAddress($0) != nil }) != true {
       refuse(setting, "\(setting) must be address:limit,address:limit, with IP addresses and no host names")
     } else if let conflict = BrokerSettings.conflict(values), !isRefused(setting) {
@@ -113,5 +114,23 @@ extension StatedSettings {
     if let text = values[check], !["", "https"].contains(text.lowercased()), !isRefused(line: check) {
       refuse(line: check, "\(check) must be https, or empty to accept certificates of any host")
     }
+  }
+}
+
+extension BrokerConfiguration {
+  /// The only authorizer that is supported, by Kafka's name.
+  static let standardAuthorizer = "org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+
+  /// Parses `address:limit,address:limit`. Nil if the text is invalid. An IPv6 address may be in brackets.
+  package static func connectionLimits(_ text: String) -> [String: Int]? {
+    var result: [String: Int] = [:]
+    for part in text.split(separator: ",") {
+      guard let (address, limit) = part.filter({ !$0.isWhitespace }).hostAndNumber(Int32.self), limit >= 0,
+        !address.isEmpty
+      else { return nil }
+      let known = InternetAddress(address.lowercased() == "localhost" ? "127.0.0.1" : address)
+      result[known?.description ?? address] = Int(limit)
+    }
+    return result
   }
 }

@@ -5,32 +5,28 @@ import Primitives
 import Quorum
 import Wire
 
-extension Node {
+extension BrokerConfiguration {
   /// Declares that this node's metadata is complete, although its disk looks new. For operators who are sure: in a new
   /// cluster with a missing machine, or if nothing else is left of the cluster. The node must not be running.
-  public static func declareMetadataComplete(
-    _ configuration: BrokerConfiguration, files: any FileSystem, random: RandomSource
-  ) throws {
-    let directory = LogDirectory(path: configuration.logDirectory, fileSystem: files)
-    let clusterID = try configuration.clusterID(in: directory, files, random: random, nil)
-    try declareMetadataComplete(configuration, of: clusterID, files: files, random: random)
+  package func declareMetadataComplete(files: any FileSystem, random: RandomSource) throws {
+    let directory = LogDirectory(path: logDirectory, fileSystem: files)
+    let id = try clusterID(in: directory, files, random: random, nil)
+    try declareMetadataComplete(of: id, files: files, random: random)
   }
 
   /// The file that keeps a node from starting until its restore is complete.
   package static func restoreMark(in directory: String) -> String { directory + "/restore-is-incomplete" }
 
   /// A restore may give a node another id than its settings have.
-  package static func declareMetadataComplete(
-    _ configuration: BrokerConfiguration, of clusterID: String, files: any FileSystem, random: RandomSource
-  ) throws {
-    let directory = LogDirectory(path: configuration.logDirectory, fileSystem: files)
+  package func declareMetadataComplete(of clusterID: String, files: any FileSystem, random: RandomSource) throws {
+    let directory = LogDirectory(path: logDirectory, fileSystem: files)
     var random = random
-    let folder = "\(configuration.logDirectory)/\(QuorumWire.topic)-0"
+    let folder = "\(logDirectory)/\(QuorumWire.topic)-0"
     let file = QuorumStateFile(
-      path: "\(folder)/quorum-state", files: files, voters: configuration.voters.map(\.id), clusterID: clusterID)
+      path: "\(folder)/quorum-state", files: files, voters: voters.map(\.id), clusterID: clusterID)
     try file.checkCluster()
     _ = try directory.open(
-      clusterID: clusterID, nodeID: configuration.nodeID, newDirectoryID: .random(using: &random))
+      clusterID: clusterID, nodeID: nodeID, newDirectoryID: .random(using: &random))
     if !file.isOriginal { try directory.syncAfterCopy() }
     if !files.exists(folder) {
       try directory.createFolder(of: TopicPartition(QuorumWire.topic, PartitionID(0)), topicID: .metadataTopic)
@@ -38,19 +34,17 @@ extension Node {
     // This comes before `quorum-state` exists, because a missing log next to that file counts as damage.
     let log = try MetadataLog(
       directory: folder, files: files, wasCleanShutdown: false, wallClock: { 0 }, beforeLoss: {})
-    if log.voters == nil { try file.checkVoters(of: configuration.nodeID) }
+    if log.voters == nil { try file.checkVoters(of: nodeID) }
     try log.declareComplete()
     var state = try file.read() ?? QuorumState()
     if log.lastEpoch > state.epoch { state = QuorumState(epoch: log.lastEpoch) }
     state.isIncomplete = false
     try file.write(state)
   }
-}
 
-extension BrokerConfiguration {
   /// The id of the node's cluster: from the settings, or else from its directory. A new node that is its whole
   /// cluster chooses one.
-  func clusterID(
+  package func clusterID(
     in directory: LogDirectory, _ files: any FileSystem, random: RandomSource, _ log: Logger?
   ) throws -> String {
     var found: LogDirectory.Properties?

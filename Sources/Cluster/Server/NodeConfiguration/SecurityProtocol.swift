@@ -5,11 +5,11 @@ package enum SecurityProtocol: String, CaseIterable, Sendable {
   case saslPlaintext = "SASL_PLAINTEXT"
   case saslSSL = "SASL_SSL"
 
-  var isEncrypted: Bool { self == .ssl || self == .saslSSL }
-  var usesSASL: Bool { self == .saslPlaintext || self == .saslSSL }
+  package var isEncrypted: Bool { self == .ssl || self == .saslSSL }
+  package var usesSASL: Bool { self == .saslPlaintext || self == .saslSSL }
 
   /// Its number in a registration.
-  var id: Int16 {
+  package var id: Int16 {
     switch self {
     case .plaintext: 0
     case .ssl: 1

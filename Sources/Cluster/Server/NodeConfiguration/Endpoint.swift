@@ -22,7 +22,7 @@ extension Endpoint {
   }
 
   /// Splits `host:port`. Nil if the host has characters that Kafka does not allow in one.
-  static func address(_ text: some StringProtocol) -> (host: String, port: UInt16)? {
+  package static func address(_ text: some StringProtocol) -> (host: String, port: UInt16)? {
     guard let (host, port) = text.hostAndNumber(UInt16.self),
       host.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || "-%._:".contains($0)) }),
       !host.contains(":") || InternetAddress(host) != nil
@@ -31,9 +31,9 @@ extension Endpoint {
   }
 
   /// Whether the host stands for all addresses of the machine.
-  var isWildcard: Bool { host.isEmpty || InternetAddress(host)?.bytes.allSatisfy { $0 == 0 } == true }
+  package var isWildcard: Bool { host.isEmpty || InternetAddress(host)?.bytes.allSatisfy { $0 == 0 } == true }
 
-  var isLoopback: Bool {
+  package var isLoopback: Bool {
     guard let address = InternetAddress(host) else { return host.lowercased() == "localhost" }
     return address.bytes.count == 4 ? address.bytes[0] == 127 : address == InternetAddress("::1")
   }

@@ -43,14 +43,14 @@ public struct BrokerConfiguration: Sendable {
   package let voters: [QuorumVoter]
   package let bootstrapServers: [QuorumVoter]
   /// Where other nodes reach this node's controller.
-  let advertisedControllerListener: Endpoint
-  let newClusterID: String?
+  package let advertisedControllerListener: Endpoint
+  package let newClusterID: String?
   /// Nil unless this node is the only voter in its settings.
-  let founderNotePath: String?
-  let loginProviders: (any LoginProviders)?
+  package let founderNotePath: String?
+  package let loginProviders: (any LoginProviders)?
   /// Nil if everybody may do everything.
-  let authorizer: Authorizer?
-  let nodeNames: NodeNames?
+  package let authorizer: Authorizer?
+  package let nodeNames: NodeNames?
   package let logDirectory: String
   package let bucket: BucketSettings?
   /// The address of `/metrics` and `/health`. Nil if they are not served.
@@ -90,10 +90,10 @@ public struct BrokerConfiguration: Sendable {
     self.surroundings = surroundings
   }
 
-  var watchesPower: Bool { surroundings.watchesPower }
+  package var watchesPower: Bool { surroundings.watchesPower }
 
   /// The same settings, with the secrets and stores that their file and its placeholders name now.
-  func withPresentSecrets() throws -> BrokerConfiguration {
+  package func withPresentSecrets() throws -> BrokerConfiguration {
     guard let properties = try surroundings.readAgain?() else { return self }
     let stores = [Setting.sslKeystoreLocation.name, Setting.sslTruststoreLocation.name]
     func isSecret(_ name: String) -> Bool {
@@ -125,7 +125,7 @@ public struct BrokerConfiguration: Sendable {
   package var clusterID: String? { stated.text(.clusterID) }
   package var clientListeners: [Endpoint] { listeners.forClients }
   package var advertisedListeners: [Endpoint] { listeners.advertised }
-  var interBrokerListener: Endpoint { listeners.forBrokers }
+  package var interBrokerListener: Endpoint { listeners.forBrokers }
   package var controllerListener: Endpoint { listeners.forControllers }
   package var hasAuthorizer: Bool { authorizer != nil }
 
@@ -138,25 +138,25 @@ public struct BrokerConfiguration: Sendable {
   // MARK: Values
 
   /// The file's value or the default, with the setting's type and in its range. Nil if there is neither.
-  func value(_ setting: Setting) -> SettingValue? { sources.value(setting) }
-  func string(_ setting: Setting) -> String? { value(setting)?.description }
+  package func value(_ setting: Setting) -> SettingValue? { sources.value(setting) }
+  package func string(_ setting: Setting) -> String? { value(setting)?.description }
   /// The value of a setting for one listener: its own value, or the one for all listeners.
-  func value(_ setting: Setting, of listener: Endpoint, for mechanism: SaslMechanism? = nil) -> SettingValue? {
+  package func value(_ setting: Setting, of listener: Endpoint, for mechanism: SaslMechanism? = nil) -> SettingValue? {
     stated.value(setting, of: listener, for: mechanism)
   }
-  func mechanisms(of listener: Endpoint) -> [SaslMechanism] { stated.mechanisms(of: listener) }
+  package func mechanisms(of listener: Endpoint) -> [SaslMechanism] { stated.mechanisms(of: listener) }
   /// The users that a listener accepts for a mechanism, and this node's own login there.
-  func loginModule(_ mechanism: SaslMechanism, of listener: Endpoint) -> LoginModule? {
+  package func loginModule(_ mechanism: SaslMechanism, of listener: Endpoint) -> LoginModule? {
     values[stated.name(.saslJaasConfig, of: listener, for: mechanism)].flatMap(LoginModule.init)
   }
   /// The setting with the mechanism by which nodes log in to this listener. Nil if they do not use it.
-  func nodeMechanism(on listener: Endpoint) -> Setting? {
+  package func nodeMechanism(on listener: Endpoint) -> Setting? {
     if listener.name == controllerListener.name { return .saslMechanismControllerProtocol }
     return listener.name == interBrokerListener.name ? .saslMechanismInterBrokerProtocol : nil
   }
-  func integer(_ setting: Setting) -> Int { sources.integer(setting) }
-  func flag(_ setting: Setting) -> Bool { sources.flag(setting) }
-  func span(_ setting: Setting) -> TimeSpan { sources.span(setting) }
+  package func integer(_ setting: Setting) -> Int { sources.integer(setting) }
+  package func flag(_ setting: Setting) -> Bool { sources.flag(setting) }
+  package func span(_ setting: Setting) -> TimeSpan { sources.span(setting) }
 
   public var logLevel: LogLevel { LogLevel(string(.logLevel) ?? "info") ?? .info }
 }
