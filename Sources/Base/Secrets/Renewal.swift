@@ -11,13 +11,13 @@ package struct Renewal<Content: Equatable> {
 
   private enum Reading: Equatable {
     case content(Content)
-    case trouble(String)
+    case failure(String)
   }
 
   private var inUse: Content
   private var lastReading: Reading
   /// Why the old secret stays in use. Nil if nothing is wrong.
-  private(set) var reportedTrouble: String?
+  private(set) var reportedFailure: String?
   /// Whether the last reading differs from the one before it.
   package private(set) var isChanging = false
 
@@ -30,31 +30,31 @@ package struct Renewal<Content: Equatable> {
   /// a certificate's time may begin later. No error may quote a secret.
   package mutating func look(read: () throws -> Content, use: (Content) throws -> Void) -> News? {
     let reading: Reading
-    do { reading = .content(try read()) } catch { reading = .trouble("\(error)") }
+    do { reading = .content(try read()) } catch { reading = .failure("\(error)") }
     isChanging = reading != lastReading
     lastReading = reading
     guard !isChanging else { return nil }
     switch reading {
-    case .trouble(let reason): return keep(because: reason)
+    case .failure(let reason): return keep(because: reason)
     case .content(inUse):
-      reportedTrouble = nil
+      reportedFailure = nil
       return nil
     case .content(let new):
       do { try use(new) } catch { return keep(because: "\(error)") }
       inUse = new
-      reportedTrouble = nil
+      reportedFailure = nil
       return .renewed
     }
   }
 
   private mutating func keep(because reason: String) -> News? {
-    defer { reportedTrouble = reason }
-    return reason == reportedTrouble ? nil : .kept(reason: reason)
+    defer { reportedFailure = reason }
+    return reason == reportedFailure ? nil : .kept(reason: reason)
   }
 }
 
 /// Why a secret cannot be used.
-package struct SecretTrouble: Error, CustomStringConvertible {
+package struct SecretError: Error, CustomStringConvertible {
   package let description: String
 
   package init(_ description: String) { self.description = description }

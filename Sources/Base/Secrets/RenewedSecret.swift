@@ -17,7 +17,7 @@ package final class RenewedSecret<Value: Sendable>: Sendable {
     open: @escaping @Sendable ([UInt8]) throws -> Value
   ) throws {
     let read: @Sendable () throws -> [UInt8] = {
-      guard let bytes = SmallFile.bytes(of: file) else { throw SecretTrouble("\(file) cannot be read") }
+      guard let bytes = SmallFile.bytes(of: file) else { throw SecretError("\(file) cannot be read") }
       return bytes
     }
     let bytes = try read()
@@ -49,7 +49,7 @@ package final class RenewedSecret<Value: Sendable>: Sendable {
           self.present.withLock { $0 = new }
           changed()
         }
-        self.isKept.store(renewal.reportedTrouble != nil, ordering: .relaxed)
+        self.isKept.store(renewal.reportedFailure != nil, ordering: .relaxed)
         switch news {
         case .renewed: say("\(name): the new secret is in use")
         case .kept(let reason): say("\(name): the old secret stays in use: \(reason)")

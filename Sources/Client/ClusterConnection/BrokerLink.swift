@@ -8,23 +8,23 @@ import Wire
 package final class BrokerLink: ClusterLink, Sendable {
   package let seeds: [String]
   private let security: ClientSecurity
-  private let patience: Duration
+  private let timeout: Duration
   private let connections = Mutex<[String: BrokerConnection]>([:])
 
   private static let clientID = "streamsocial-admin"
 
-  package init(servers: String, security: ClientSecurity, patience: Duration) {
+  package init(servers: String, security: ClientSecurity, timeout: Duration) {
     seeds = (ServerAddress.list(servers) ?? []).map(\.description)
     self.security = security
-    self.patience = patience
+    self.timeout = timeout
   }
 
   /// A link that begins at the first of these servers that answers.
   package static func connect(
-    toAnyOf servers: String, security: ClientSecurity, patience: Duration
+    toAnyOf servers: String, security: ClientSecurity, timeout: Duration
   ) async throws(BrokerError) -> BrokerLink {
     let first = try await BrokerConnection.connect(toAnyOf: servers, clientID: clientID, security: security)
-    let link = BrokerLink(servers: first.address.description, security: security, patience: patience)
+    let link = BrokerLink(servers: first.address.description, security: security, timeout: timeout)
     link.connections.withLock { $0[first.address.description] = first }
     return link
   }
@@ -48,7 +48,7 @@ package final class BrokerLink: ClusterLink, Sendable {
     -> Result<Request.Response, QueryError>
   {
     guard let address = ServerAddress(name) else { return .failure(QueryError(.refused, "“\(name)” is no address")) }
-    let timeout = timeout(for: request)
+    let timeout = requestTimeout(for: request)
     do throws(BrokerError) {
       let connection = try connection(to: address, timeout: min(timeout, .seconds(5)))
       return .success(try connection.sendBlocking(request, versions: versions, timeout: timeout))
@@ -59,10 +59,10 @@ package final class BrokerLink: ClusterLink, Sendable {
     }
   }
 
-  private func timeout(for request: some RequestMessage) -> Duration {
+  private func requestTimeout(for request: some RequestMessage) -> Duration {
     // A silent broker must not hold up a promotion, but records may cross a thin link.
     if let request = request as? DescribeLogDirsRequest { return .seconds(request.wantsMirrors ? 2 : 5) }
-    return request is FetchRequest ? patience : min(patience, .seconds(10))
+    return request is FetchRequest ? timeout : min(timeout, .seconds(10))
   }
 
   private func connection(to address: ServerAddress, timeout: Duration) throws(BrokerError) -> BrokerConnection {

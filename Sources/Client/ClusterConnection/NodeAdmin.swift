@@ -10,13 +10,13 @@ package final class NodeAdmin {
   private var servers: [String]
   private var connection: BrokerConnection?
   private var hasConnected = false
-  private let patience: Duration
+  private let timeout: Duration
   private let security: ClientSecurity
 
-  /// `patience`: how long each call tries again while no broker or no controller answers.
-  package init(servers: String, patience: Duration, security: ClientSecurity = .ofThisProcess) {
+  /// `timeout`: how long each call tries again while no broker or no controller answers.
+  package init(servers: String, timeout: Duration, security: ClientSecurity = .ofThisProcess) {
     self.servers = [servers]
-    self.patience = patience
+    self.timeout = timeout
     self.security = security
   }
 
@@ -24,7 +24,7 @@ package final class NodeAdmin {
   package func report() async throws(BrokerError) -> ClusterReport {
     let request = ListPartitionReassignmentsRequest.forReport(listsMoves: false)
     let report = try await call { broker throws(BrokerError) in
-      let response = try await broker.send(request, timeout: patience)
+      let response = try await broker.send(request, timeout: timeout)
       try BrokerError.check(response.errorCode, response.errorMessage)
       return response.report
     }
@@ -72,7 +72,7 @@ package final class NodeAdmin {
     var request = IncrementalAlterConfigsRequest(type: 4, name: broker.map { "\($0)" } ?? "", settings)
     request.validateOnly = onlyChecks
     try await call { broker throws(BrokerError) in
-      let results = try await broker.send(request, timeout: patience).responses
+      let results = try await broker.send(request, timeout: timeout).responses
       for result in results { try BrokerError.check(result.errorCode, result.errorMessage) }
     }
   }
@@ -139,7 +139,7 @@ package final class NodeAdmin {
   package func call<Value>(
     _ work: (BrokerConnection) async throws(BrokerError) -> Value
   ) async throws(BrokerError) -> Value {
-    let deadline = ContinuousClock.now + patience
+    let deadline = ContinuousClock.now + timeout
     while true {
       do throws(BrokerError) { return try await work(try await connected()) } catch {
         if case .refused(let code, _) = error, code != .notController, code != .requestTimedOut { throw error }

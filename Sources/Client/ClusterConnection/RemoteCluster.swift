@@ -9,20 +9,20 @@ import Wire
 /// It connects at the first question, and throws `BrokerError`. Unchecked: one task uses it, and waits for each answer.
 package final class RemoteCluster: @unchecked Sendable {
   private let servers: String
-  private let patience: Duration
+  private let timeout: Duration
   private let security: ClientSecurity
   private var access: ClusterAccess?
 
   /// - Parameter patience: for how long a question is repeated, once any broker has answered.
-  package init(servers: String, patience: Duration, security: ClientSecurity = .ofThisProcess) {
+  package init(servers: String, timeout: Duration, security: ClientSecurity = .ofThisProcess) {
     self.servers = servers
-    self.patience = patience
+    self.timeout = timeout
     self.security = security
   }
 
   /// New connections, which begin at a broker that has just answered.
   package func connect() async throws(BrokerError) -> BrokerLink {
-    try await BrokerLink.connect(toAnyOf: servers, security: security, patience: patience)
+    try await BrokerLink.connect(toAnyOf: servers, security: security, timeout: timeout)
   }
 
   /// Runs blocking queries on a thread of their own, with new metadata.
@@ -31,7 +31,7 @@ package final class RemoteCluster: @unchecked Sendable {
   ) async throws -> Value {
     if Task.isCancelled { throw BrokerError.cancelled }
     nonisolated(unsafe) let cluster = try await connected()
-    let deadline = ContinuousClock.now + patience
+    let deadline = ContinuousClock.now + timeout
     do {
       return try await WorkerThread.run {
         try cluster.insist(about: scope, question) { error in

@@ -59,7 +59,7 @@ package enum KeySource: Sendable {
       return .wrong("keys from another machine need https://, because anybody on the way could replace them")
     }
     var request: WebRequest
-    do throws(LoginTrouble) { request = try WebRequest(toProvider: url, access) } catch {
+    do throws(AuthenticationError) { request = try WebRequest(toProvider: url, access) } catch {
       return .wrong(error.description)
     }
     // The token is only for the server that the settings name.

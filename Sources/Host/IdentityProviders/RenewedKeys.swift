@@ -16,20 +16,20 @@ package final class RenewedKeys: KeySupply {
   /// - Parameter waits: whether to ask a provider before returning. A file is always read at once.
   package init(
     _ source: KeySource, waits: Bool, renewingEvery seconds: Double, say: @escaping @Sendable (String) -> Void
-  ) throws(LoginTrouble) {
+  ) throws(AuthenticationError) {
     let saved = source.saved
     let first = waits || source.isFile ? source.read(saved) : nil
-    if let reason = first?.mistake { throw LoginTrouble(reason) }
+    if let reason = first?.mistake { throw AuthenticationError(reason) }
     self.source = source
     self.say = say
     state = Mutex((KeyCache(renewingEvery: seconds), 0))
     file = Mutex(source.isFile ? Renewal(inUse: saved) : nil)
     if let first { apply(first) }
-    let trouble =
+    let failure =
       source.isFile
       ? repeatOnThread(whileAlive: self, microseconds: 500_000) { $0.lookAtFile() }
       : repeatOnThread(whileAlive: self) { $0.renewIfDue() }
-    if let trouble { say("\(source.name): \(trouble)") }
+    if let failure { say("\(source.name): \(failure)") }
   }
 
   package var keys: [LoginKey] { state.withLock { $0.cache.keys } }

@@ -32,16 +32,16 @@ package final class RenewedToken: TokenSupply {
   /// Whether the first attempt has not ended yet.
   package var isNew: Bool { cache.withLock { $0.isNew } }
 
-  package func token() throws(LoginTrouble) -> ClientToken {
+  package func token() throws(AuthenticationError) -> ClientToken {
     start()
     let cache = cache.withLock { $0 }
     do { return try cache.token(at: Self.now) } catch {
-      throw LoginTrouble("no token from \(source.url): \(error)", mayPass: error.mayPass)
+      throw AuthenticationError("no token from \(source.url): \(error)", mayPass: error.mayPass)
     }
   }
 
   /// Blocks the calling thread until the first attempt has ended, but not beyond the deadline.
-  package func token(by deadline: ContinuousClock.Instant) throws(LoginTrouble) -> ClientToken {
+  package func token(by deadline: ContinuousClock.Instant) throws(AuthenticationError) -> ClientToken {
     start()
     while isNew, ContinuousClock.now < deadline { usleep(5000) }
     return try token()
@@ -59,7 +59,7 @@ package final class RenewedToken: TokenSupply {
     guard !isStarted.exchange(true, ordering: .relaxed),
       let reason = repeatOnThread(whileAlive: self, { $0.renewIfDue() })
     else { return }
-    _ = cache.withLock { $0.apply(.failure(LoginTrouble(reason)), at: Self.now) }
+    _ = cache.withLock { $0.apply(.failure(AuthenticationError(reason)), at: Self.now) }
   }
 
   private static var now: Double { Double(clockNanoseconds(CLOCK_REALTIME)) / 1e9 }
@@ -68,18 +68,18 @@ package final class RenewedToken: TokenSupply {
     if cache.withLock({ $0.isDue(at: Self.now) }) { apply(Result(catching: fetch)) }
   }
 
-  private func apply(_ outcome: Result<ClientToken, LoginTrouble>) {
+  private func apply(_ outcome: Result<ClientToken, AuthenticationError>) {
     lastFailure.withLock { last in
-      if case .failure(let trouble) = outcome { last = trouble.description } else { last = nil }
+      if case .failure(let failure) = outcome { last = failure.description } else { last = nil }
     }
     if let news = cache.withLock({ $0.apply(outcome, at: Self.now) }) { say("\(source.url): \(news)") }
     changed()
   }
 
-  private func fetch() throws(LoginTrouble) -> ClientToken {
+  private func fetch() throws(AuthenticationError) -> ClientToken {
     let source = source
     if let path = source.url.pathOfFileURL {
-      guard let text = SmallFile.text(of: path) else { throw LoginTrouble(errorText()) }
+      guard let text = SmallFile.text(of: path) else { throw AuthenticationError(errorText()) }
       return try ClientToken(text, now: Self.now)
     }
     var request = try WebRequest(toProvider: source.url, source.access)
@@ -87,9 +87,9 @@ package final class RenewedToken: TokenSupply {
     request.body = source.request.body
     let answer: WebRequest.Answer
     do throws(WebRequest.Failure) { answer = try request.send() } catch {
-      throw LoginTrouble(error.reason, mayPass: true)
+      throw AuthenticationError(error.reason, mayPass: true)
     }
-    if let reason = answer.interruption { throw LoginTrouble(reason, mayPass: true) }
+    if let reason = answer.interruption { throw AuthenticationError(reason, mayPass: true) }
     return try ClientToken(status: answer.status, body: answer.body, now: Self.now)
   }
 }

@@ -81,15 +81,15 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
     let fixed = servers.map(\.fixed)
     let hasPassword = servers[0].password.value?.isEmpty == false
     servers[0].password.follow(named: "the database's password", inUse: bytes, say: say) {
-      guard let bytes = SmallFile.bytes(of: file) else { throw SecretTrouble("\(file) cannot be read") }
+      guard let bytes = SmallFile.bytes(of: file) else { throw SecretError("\(file) cannot be read") }
       return bytes
     } open: { bytes in
       let new = try PostgresAddress(firstLineOf: bytes).servers
       guard new.map(\.fixed) == fixed else {
-        throw SecretTrouble("more than the password has changed in \(file), which needs a restart")
+        throw SecretError("more than the password has changed in \(file), which needs a restart")
       }
       let password = new[0].password.value
-      if hasPassword, password?.isEmpty != false { throw SecretTrouble("the address in \(file) has no password") }
+      if hasPassword, password?.isEmpty != false { throw SecretError("the address in \(file) has no password") }
       return password
     }
   }

@@ -5,7 +5,7 @@ import Libc
 /// A connection to one server. Its calls block, and only one thread may use it at a time.
 public final class PostgresConnection {
   /// How long the server may be silent before the connection is given up.
-  public var patienceMilliseconds = 60_000
+  public var timeoutMilliseconds = 60_000
   /// Asked ten times a second while a call waits. If it returns true, the connection is given up.
   var isAbandoned: () -> Bool = { false }
   /// Every further call fails.
@@ -181,7 +181,7 @@ public final class PostgresConnection {
       var socket = pollfd(fd: PQsocket(handle), events: Int16(unsent > 0 ? POLLIN | POLLOUT : POLLIN), revents: 0)
       if poll(&socket, 1, Int32(Self.stepMilliseconds)) == 0 {
         silence += Self.stepMilliseconds
-        if silence >= patienceMilliseconds || isAbandoned() { throw lose("it does not answer") }
+        if silence >= timeoutMilliseconds || isAbandoned() { throw lose("it does not answer") }
       } else {
         silence = 0
         guard PQconsumeInput(handle) == 1 else { throw lose() }

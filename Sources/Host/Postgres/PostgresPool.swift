@@ -62,7 +62,7 @@ public final class PostgresPool: Sendable {
   private let createdAt = ContinuousClock.now
 
   /// How long a call waits for the connection of another one.
-  private static let patience = Duration.seconds(10)
+  private static let acquireTimeout = Duration.seconds(10)
   /// After this time all unused connections but one are closed, because other processes may need their places.
   private static let longestIdle = Duration.seconds(5)
 
@@ -140,7 +140,7 @@ public final class PostgresPool: Sendable {
 
   /// Nil if the caller should wait for a connection that is lent now.
   private func borrow(_ choice: Choice, waited: Duration) throws(DatabaseError) -> (Idle, isOld: Bool)? {
-    let mayWait = waited < Self.patience
+    let mayWait = waited < Self.acquireTimeout
     let taken = state.withLock { state -> (old: Idle?, plans: Int)? in
       let old = state.epoch == choice.epoch ? state.idle.popLast() : nil
       let wasRefused = state.refusedAt.map { .now - $0 < .seconds(1) } ?? false

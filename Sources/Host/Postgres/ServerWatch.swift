@@ -38,7 +38,7 @@ struct ServerWatch {
   private mutating func connect() throws(DatabaseError) -> PostgresConnection {
     openedAt = .now
     let opened = try PostgresConnection(server, name: name)
-    opened.patienceMilliseconds = Self.silenceMilliseconds
+    opened.timeoutMilliseconds = Self.silenceMilliseconds
     connection = opened
     return opened
   }

@@ -66,8 +66,8 @@ final class S3Client: Sendable {
       method, path: path, query: query, headers: headers, region: settings.region, now: Int64(time(nil)) * 1000)
 
     // Ten seconds, and one more for each 200 kB.
-    let patience = Duration.seconds(10 + body.reduce(answerBytes) { $0 + $1.count } / 200_000)
-    var request = WebRequest(url: settings.origin + path + (query.isEmpty ? "" : "?" + query), patience: patience)
+    let timeout = Duration.seconds(10 + body.reduce(answerBytes) { $0 + $1.count } / 200_000)
+    var request = WebRequest(url: settings.origin + path + (query.isEmpty ? "" : "?" + query), patience: timeout)
     request.method = method
     request.headers = headers.map { "\($0.key): \($0.value)" }
     request.bodyParts = body

@@ -62,7 +62,7 @@ final class SharedAuthorities: Sendable {
       if let loaded { return loaded.value }
       loaded = try? RenewedSecret(file: path, named: "the authorities in \(path)", say: say) { _ in
         guard let store = Store(curl.functions, file: path, folder: folder) else {
-          throw SecretTrouble("the file has no certificate in PEM, or a damaged one")
+          throw SecretError("the file has no certificate in PEM, or a damaged one")
         }
         return store
       }

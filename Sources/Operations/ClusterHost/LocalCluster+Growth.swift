@@ -13,7 +13,7 @@ extension LocalCluster {
     guard count > 0, options.nodes.count + count <= LocalNode.most else {
       throw ClusterError(.notPossible, "at most \(LocalNode.most) nodes can run on one machine")
     }
-    let admin = NodeAdmin(servers: bootstrapServers, patience: .seconds(30))
+    let admin = NodeAdmin(servers: bootstrapServers, timeout: .seconds(30))
     var ids: [Int32] = []
     // All ids first, so that the balancer waits for all of the nodes.
     for _ in 0..<count {

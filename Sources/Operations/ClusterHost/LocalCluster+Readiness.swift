@@ -39,7 +39,7 @@ extension LocalCluster {
   /// A node that was removed while it was down may never learn of it, because it has lost its rights.
   private func forgetRemovedNodes() async {
     guard options.engine == .embedded else { return }
-    let report = try? await NodeAdmin(servers: bootstrapServers, patience: .milliseconds(500)).report()
+    let report = try? await NodeAdmin(servers: bootstrapServers, timeout: .milliseconds(500)).report()
     for node in report?.nodes ?? [] where node.isRemoved {
       guard let process = managed(node.id) else { continue }
       await ManagedProcess.end([process])

@@ -84,7 +84,7 @@ package struct Survey {
 }
 
 /// Limits how long a procedure waits for one thing.
-struct Patience {
+struct Deadline {
   let milliseconds: Int64
   private(set) var since: Int64 = 0
 

@@ -8,15 +8,15 @@ import Records
 package final class BrokerLogs: Logs, @unchecked Sendable {
   private let servers: String
   private let clientID: String
-  private let patience: TopicLeaders.Patience
+  private let timeouts: TopicLeaders.Patience
   private let nodes: NodeAdmin
   private var readers: [String: TopicReader] = [:]
 
-  package init(servers: String, clientID: String = "streamsocial-history", patience: TopicLeaders.Patience = .init()) {
+  package init(servers: String, clientID: String = "streamsocial-history", timeouts: TopicLeaders.Patience = .init()) {
     self.servers = servers
     self.clientID = clientID
-    self.patience = patience
-    nodes = NodeAdmin(servers: servers, patience: max(patience.silence, patience.recovery))
+    self.timeouts = timeouts
+    nodes = NodeAdmin(servers: servers, timeout: max(timeouts.silence, timeouts.recovery))
   }
 
   package func offset(of log: LogName, at edge: LogEdge) throws -> Int64 {
@@ -78,7 +78,7 @@ package final class BrokerLogs: Logs, @unchecked Sendable {
     try WorkerThread.wait { [self] in
       var reader =
         if let known = readers[log.topic] { known } else {
-          try await TopicReader(log.topic, servers: servers, clientID: clientID, patience: patience)
+          try await TopicReader(log.topic, servers: servers, clientID: clientID, patience: timeouts)
         }
       defer { readers[log.topic] = reader }
       return try await work(&reader)

@@ -130,7 +130,7 @@ public struct ConsumerProcess: Sendable {
       _ = nice(sink == .searchIndex ? 2 : sink == .recommendations ? 8 : 5)
     #endif
     // A broker that does not answer must not hold up the other partitions.
-    let logs = BrokerLogs(servers: bootstrapServers, patience: .init(recovery: .seconds(2)))
+    let logs = BrokerLogs(servers: bootstrapServers, timeouts: .init(recovery: .seconds(2)))
     let source = HistorySource(member, topics: sink.topics, logs: logs)
     let consumer = SinkConsumer(
       sink, counts: membership.counts, directory: directory, instance: instance, source: source, writer: writer,

@@ -36,7 +36,7 @@ final class GenerationConsumers {
   private let silent: SilentMembers
 
   /// If the primary is away for longer, this process gives up its partitions, because others may still reach it.
-  private static let patience = Duration.seconds(10)
+  private static let databaseTimeout = Duration.seconds(10)
 
   /// `name` tells this process from the sink's others on all machines.
   init(
@@ -99,7 +99,7 @@ final class GenerationConsumers {
       let others = members.filter { $0.part == process.sink.rawValue && $0.name != name }
       silent.remove(among: others, from: all.inUse.map(\.group), listened: .now - reachedSince)
       await follow(all.inUse)
-      if let trouble = all.spellingTrouble { report(trouble) }
+      if let failure = all.spellingProblem { report(failure) }
       return .milliseconds(all.last?.isReady == true ? 1000 : 250)
     } catch {
       switch error {
@@ -107,7 +107,7 @@ final class GenerationConsumers {
       case .unreachable: complain("\(error)")
       default: failure.first.withLock { $0 = $0 ?? error }
       }
-      if .now - reachedAt > Self.patience { await stopAll() }
+      if .now - reachedAt > Self.databaseTimeout { await stopAll() }
       return .milliseconds(250)
     }
   }
@@ -137,11 +137,11 @@ final class GenerationConsumers {
   }
 
   /// For a process without workers. The next worker ends it.
-  private func report(_ trouble: String) {
+  private func report(_ failure: String) {
     let errors = SinkErrors(of: process.sink, instance: process.instance, in: process.directory)
-    guard errors.present != trouble else { return }
-    say(trouble)
-    SinkErrors(count: errors.count + 1, present: trouble).note(
+    guard errors.present != failure else { return }
+    say(failure)
+    SinkErrors(count: errors.count + 1, present: failure).note(
       for: process.sink, instance: process.instance, in: process.directory)
   }
 

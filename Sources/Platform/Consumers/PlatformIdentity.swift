@@ -9,7 +9,7 @@ import Sinks
 public struct PlatformIdentity: Sendable, Equatable {
   /// A member that died stays in its group for a session of 6 s. One that stays longer is alive.
   private static let longestWait = Duration.seconds(8)
-  private static let patience = Duration.seconds(1)
+  private static let timeout = Duration.seconds(1)
 
   /// Such as `db1/5f3a09c2`.
   public let name: String
@@ -55,12 +55,12 @@ public struct PlatformIdentity: Sendable, Equatable {
   private func stranger(
     in sinks: [Sink], _ instance: Int, _ bootstrapServers: String
   ) async -> (Sink, GroupDescription.Member, coordinator: Int32)? {
-    let end = ContinuousClock.now + Self.patience * 2
-    guard let admin = try? await Admin.connect(to: bootstrapServers, timeout: Self.patience, end: end) else {
+    let end = ContinuousClock.now + Self.timeout * 2
+    guard let admin = try? await Admin.connect(to: bootstrapServers, timeout: Self.timeout, end: end) else {
       return nil
     }
     for sink in sinks {
-      guard let group = try? await admin.members(of: sink.fileGroup, timeout: Self.patience) else { continue }
+      guard let group = try? await admin.members(of: sink.fileGroup, timeout: Self.timeout) else { continue }
       let stranger = group.members.first { member in
         // Older releases name no platform, so only the wish for the same place shows a conflict.
         let isRival =

@@ -194,7 +194,7 @@ public struct TopicCopy {
 
   private func logs(of topic: TopicDescription) async throws -> [Range<Int64>] {
     let places = topic.partitions.indices.map { TopicPartition(topic.name, PartitionID(Int32($0))) }
-    var trouble = BrokerError.refused(code: .leaderNotAvailable, message: "a partition of \(topic.name) has no leader")
+    var failure = BrokerError.refused(code: .leaderNotAvailable, message: "a partition of \(topic.name) has no leader")
     let deadline = ContinuousClock.now + .seconds(30)
     while .now < deadline {
       do throws(BrokerError) {
@@ -207,10 +207,10 @@ public struct TopicCopy {
         if logs.count == places.count { return logs }
       } catch {
         guard error.maySoonPass else { throw error }
-        trouble = error
+        failure = error
       }
       try await Task.sleep(for: .seconds(1))
     }
-    throw trouble
+    throw failure
   }
 }

@@ -152,8 +152,8 @@ package struct Eraser: Sendable {
     }
   }
 
-  /// Erases until it is stopped. Blocks. After each attempt, `troubled` gets the reason for its failure, or nil.
-  package func runContinuously(say: @escaping (String) -> Void, troubled: (String?) -> Void) {
+  /// Erases until it is stopped. Blocks. After each attempt, `reportError` gets the reason for its failure, or nil.
+  package func runContinuously(say: @escaping (String) -> Void, reportError: (String?) -> Void) {
     // Erasers on several machines look at different moments.
     let longest = min(600_000, max(1000, options.periods.beforeDeletion / 2))
     var last = ""
@@ -172,14 +172,14 @@ package struct Eraser: Sendable {
         case .waiting(let until):
           if !report.isStandby { tell("the next step is due at \(EraserOptions.text(time: until))") }
         }
-        troubled(nil)
+        reportError(nil)
         failures = 0
       } catch is CancellationError {
         return
       } catch {
         let reason = "\(error)\(options.advice(for: error))"
         tell("erasure waits: \(reason)")
-        troubled(reason)
+        reportError(reason)
         // The platform may only be starting.
         wait = min(wait, 1000 << min(failures, 10))
         failures += 1

@@ -60,7 +60,7 @@ package struct EraserOptions: Sendable {
   }
 
   var forSite: ClusterSite.Options {
-    var options = ClusterSite.Options(bucketPatienceMilliseconds: periods.forDisks)
+    var options = ClusterSite.Options(bucketTimeoutMilliseconds: periods.forDisks)
     options.mirrors = mirrors
     options.ignoredGroups = ignoredGroups
     return options

@@ -60,7 +60,7 @@ final class LocalEraserHost: EraserHost, @unchecked Sendable {
   private func link(to servers: String, _ security: ClientSecurity) throws -> BrokerLink {
     do {
       return try WorkerThread.wait {
-        try await BrokerLink.connect(toAnyOf: servers, security: security, patience: .seconds(30))
+        try await BrokerLink.connect(toAnyOf: servers, security: security, timeout: .seconds(30))
       }
     } catch let error as BrokerError { throw QueryError(error) }
   }

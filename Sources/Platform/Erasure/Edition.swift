@@ -7,7 +7,7 @@ import Social
 ///
 /// The brokers begin a new segment between the two. So deleting the records below `offset` removes every segment that
 /// has records below `horizon`.
-package struct Cut: Sendable, Equatable {
+package struct Cutoff: Sendable, Equatable {
   /// Deletions below it are carried out, in the records below it.
   package var horizon: Int64
   /// The log's next start.
@@ -43,7 +43,7 @@ package struct Cut: Sendable, Equatable {
 package struct Edition: Sendable, Equatable {
   /// The offsets of its first and its last mark in the history.
   package var places: ClosedRange<Int64>
-  package var cut: Cut
+  package var cut: Cutoff
   /// The first of the log's offsets that it covers.
   package var first: Int64
   /// The time from which on no event is missing. 0 if it has all that were ever written.
@@ -108,7 +108,7 @@ package struct Edition: Sendable, Equatable {
 
 extension Edition {
   fileprivate init?(_ mark: JSON, places: ClosedRange<Int64>) {
-    guard let cut = mark["cut"].flatMap(Cut.init), let first = mark.number("first"), first <= cut.offset,
+    guard let cut = mark["cut"].flatMap(Cutoff.init), let first = mark.number("first"), first <= cut.offset,
       let since = mark.number("complete_since"), let needed = mark.number("needed"),
       let slack = mark.number("slack_bytes"), let count = mark.number("count"), let sum = mark.number("checksum")
     else { return nil }
@@ -118,7 +118,7 @@ extension Edition {
   }
 }
 
-extension Cut: JSONConvertible {
+extension Cutoff: JSONConvertible {
   package var json: JSON { ["horizon": horizon.json, "offset": offset.json, "id": id.description.json] }
 
   init?(_ json: JSON) {

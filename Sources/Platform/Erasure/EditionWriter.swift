@@ -31,7 +31,7 @@ struct EditionWriter {
   }
 
   /// Copies the newest edition and then the log up to the cut. Returns how many records it has blanked.
-  static func write(_ partition: PartitionName, upTo cut: Cut, _ blanking: Blanking, _ site: any ErasureSite) throws
+  static func write(_ partition: PartitionName, upTo cut: Cutoff, _ blanking: Blanking, _ site: any ErasureSite) throws
     -> Int
   {
     try requireQuiet(partition, site)
@@ -52,7 +52,7 @@ struct EditionWriter {
     next = start + 1
   }
 
-  private mutating func copy(_ log: inout EventLog, upTo cut: Cut, _ blanking: Blanking) throws -> Int {
+  private mutating func copy(_ log: inout EventLog, upTo cut: Cutoff, _ blanking: Blanking) throws -> Int {
     let first = min(log.first, cut.offset)
     var edition = Edition(
       places: start...start, cut: cut, first: first, completeSince: log.edition?.completeSince ?? 0, needed: 0,
@@ -103,7 +103,7 @@ struct EditionWriter {
 
 extension EventLog {
   /// Whether its edition already reaches this cut, or a later one.
-  func hasEdition(upTo cut: Cut) -> Bool {
+  func hasEdition(upTo cut: Cutoff) -> Bool {
     if flaw("an older cut replaces a newer one") { return false }
     return edition.map { $0.cut.offset >= cut.offset } ?? false
   }

@@ -66,7 +66,7 @@ extension ErasurePass {
   }
 
   /// Waits until every reader has what will be deleted. Throws if one lacks records, and does not move.
-  private func waitForReaders(_ editions: Editions, cuts: [PartitionName: Cut], onlyResults: Bool = false) throws {
+  private func waitForReaders(_ editions: Editions, cuts: [PartitionName: Cutoff], onlyResults: Bool = false) throws {
     var forGroups: [LogName: Int64] = [:]
     // A mirror needs the cuts, too, because they show that the editions belong to its logs.
     var forCopies = Dictionary(uniqueKeysWithValues: cuts.map { (LogName.events($0), $1.offset + 1) })

@@ -4,7 +4,7 @@ import Social
 
 /// Erases what users have deleted or replaced. It may be killed at any step, and run beside other erasers.
 ///
-/// 1. It writes a `Cut` into every partition.
+/// 1. It writes a `Cutoff` into every partition.
 /// 2. It copies each partition that has something to erase, up to its cut, into a new `Edition`.
 /// 3. It reads the editions back, and waits for all who read the log.
 /// 4. It deletes the log below the cuts, and the older editions.
@@ -135,9 +135,9 @@ package struct ErasurePass {
         let id = site.newID()
         for partition in partitions {
           let probe = StoredRecord(
-            timestamp: site.now, key: Array("probe".utf8), value: Cut.probe(id, isCut: round == 2))
+            timestamp: site.now, key: Array("probe".utf8), value: Cutoff.probe(id, isCut: round == 2))
           let offset = try site.append([probe], to: .events(partition))
-          plan.cuts[partition] = Cut(horizon: plan.cuts[partition]?.horizon ?? offset, offset: offset, id: id)
+          plan.cuts[partition] = Cutoff(horizon: plan.cuts[partition]?.horizon ?? offset, offset: offset, id: id)
         }
         for log in histories { _ = try site.append([HistoryRecord.mark(HistoryRecord.padding, at: site.now)], to: log) }
       }
@@ -146,7 +146,7 @@ package struct ErasurePass {
     return plan
   }
 
-  private func waitForTransactions(in partition: PartitionName, below cut: Cut) throws {
+  private func waitForTransactions(in partition: PartitionName, below cut: Cutoff) throws {
     let deadline = site.now + periods.forReaders
     while try site.offset(of: .events(partition), at: .stable) <= cut.offset {
       if flaw("an edition ends at an open transaction") { break }
@@ -201,7 +201,7 @@ package struct ErasurePass {
   }
 
   /// Whether it has anything to blank. A repeated import can bring a deleted text back.
-  private func hasContent(_ log: EventLog, below cut: Cut, _ blanking: Blanking) throws -> Bool {
+  private func hasContent(_ log: EventLog, below cut: Cutoff, _ blanking: Blanking) throws -> Bool {
     struct Found: Error {}
     guard !blanking.deletions.isEmpty else { return false }
     var log = log

@@ -47,7 +47,7 @@ package struct EventLog {
     edition = nil
     cursor = nil
     awaitsHistory = false
-    guard start > 0, Cut.isCut(try logs.records(of: log, at: start..<start + 1).first?.value) else { return }
+    guard start > 0, Cutoff.isCut(try logs.records(of: log, at: start..<start + 1).first?.value) else { return }
     if let newest = try Edition.newest(of: partition, in: logs), newest.cut.offset >= start {
       edition = newest
     } else if try logs.offset(of: log, at: .start) != start {

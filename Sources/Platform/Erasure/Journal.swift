@@ -9,7 +9,7 @@ package struct Journal: Sendable, Equatable {
   /// An erasure that has begun.
   package struct Plan: Sendable, Equatable {
     package var time: Int64
-    package var cuts: [PartitionName: Cut]
+    package var cuts: [PartitionName: Cutoff]
     /// When its editions were complete.
     package var copiedAt: Int64?
   }
@@ -33,7 +33,7 @@ package struct Journal: Sendable, Equatable {
     isOverdue = json["overdue"]?.bool == true
     erasedBelow = Self.partitions(json["erased_below"]) { $0.integer.map { Int64(max(0, $0)) } }
     guard let plan = json["plan"], let time = plan.number("time") else { return }
-    self.plan = Plan(time: time, cuts: Self.partitions(plan["cuts"], Cut.init), copiedAt: plan.number("copied_at"))
+    self.plan = Plan(time: time, cuts: Self.partitions(plan["cuts"], Cutoff.init), copiedAt: plan.number("copied_at"))
   }
 
   package var value: [UInt8] {

@@ -270,7 +270,7 @@ final class GatewayService: @unchecked Sendable {
   /// Why writes cannot succeed. Nil if they can.
   /// A login that fails is no trouble as long as the open connections work.
   private var writeTrouble: String? {
-    (intake == nil ? trouble : probe.core.writeTrouble).map { ClientSecurity.ofThisProcess.trouble ?? $0 }
+    (intake == nil ? trouble : probe.core.writeFailure).map { ClientSecurity.ofThisProcess.trouble ?? $0 }
   }
 
   private func tellReadiness(_ responder: HTTPResponder) {

@@ -58,8 +58,8 @@ final class KnownFacts: @unchecked Sendable {
   func start(_ counts: PartitionCounts, isComplete: @escaping AskedFacts.Completeness) {
     catchUpDeadline = AskedFacts.now + Self.catchUpMilliseconds
     // With the log, few writes need a look-up, so a slow one holds up little.
-    let patience = readsLog ? AskedFacts.Patience(lookUp: .milliseconds(5000)) : AskedFacts.Patience()
-    lookUps = AskedFacts(loop, SocialReader(reader.place), counts, patience: patience, isComplete: isComplete)
+    let timeouts = readsLog ? AskedFacts.Timeouts(lookUp: .milliseconds(5000)) : AskedFacts.Timeouts()
+    lookUps = AskedFacts(loop, SocialReader(reader.place), counts, timeouts: timeouts, isComplete: isComplete)
     lookUps?.recentThreads = { [unowned self] in threads.threads(above: $0) }
     guard readsLog else { return }
     lookUps?.rulesOutShare = { [unowned self] id, partition, applied, areCurrent in

@@ -23,13 +23,13 @@ public struct TextWebhook: Sendable {
     self.secret = secret
   }
 
-  struct Trouble: Error, Equatable {
+  struct Failure: Error, Equatable {
     var reason: String
     var kind = WebhookAbsence.Failure.other
   }
 
   /// For each event, nil or its refusal. Blocks.
-  fileprivate func ask(about events: [[UInt8]], over connections: WebConnections) throws(Trouble) -> [Refusal?] {
+  fileprivate func ask(about events: [[UInt8]], over connections: WebConnections) throws(Failure) -> [Refusal?] {
     let body = Array(#"{"events":["#.utf8) + Array(events.joined(separator: ",".utf8)) + Array("]}".utf8)
     var request = WebRequest(url: url, patience: .milliseconds(timeoutMilliseconds))
     request.body = body
@@ -40,8 +40,8 @@ public struct TextWebhook: Sendable {
     request.answerBytesMax = 4 << 20
     let answer: WebRequest.Answer
     do throws(WebRequest.Failure) { answer = try request.send(over: connections) } catch {
-      if error.isTimeout { throw Trouble(reason: "it did not answer within \(timeoutMilliseconds) ms", kind: .timeout) }
-      throw Trouble(reason: error.reason, kind: error.systemError == ECONNREFUSED ? .unreachable : .other)
+      if error.isTimeout { throw Failure(reason: "it did not answer within \(timeoutMilliseconds) ms", kind: .timeout) }
+      throw Failure(reason: error.reason, kind: error.systemError == ECONNREFUSED ? .unreachable : .other)
     }
     guard answer.status == 200 else {
       let kind: WebhookAbsence.Failure =
@@ -50,17 +50,17 @@ public struct TextWebhook: Sendable {
         case 504: .timeout
         default: .other
         }
-      throw Trouble(reason: "it answers with \(answer.status)", kind: kind)
+      throw Failure(reason: "it answers with \(answer.status)", kind: kind)
     }
-    if let reason = answer.interruption { throw Trouble(reason: reason) }
+    if let reason = answer.interruption { throw Failure(reason: reason) }
     return try Self.refusals(in: answer.body, count: events.count)
   }
 
-  static func refusals(in body: [UInt8], count: Int) throws(Trouble) -> [Refusal?] {
+  static func refusals(in body: [UInt8], count: Int) throws(Failure) -> [Refusal?] {
     guard case .array(let verdicts)? = (try? JSON(parsing: String(decoding: body, as: UTF8.self)))?["verdicts"],
       verdicts.count == count, verdicts.allSatisfy({ $0["allow"]?.bool != nil })
     else {
-      throw Trouble(reason: #"its answer must be {"verdicts": [{"allow": true}, …]}, with one verdict for each event"#)
+      throw Failure(reason: #"its answer must be {"verdicts": [{"allow": true}, …]}, with one verdict for each event"#)
     }
     return verdicts.map { verdict in
       let reason = verdict["message"]?.string.map { String($0.prefix(1000)) } ?? "the app does not allow this text"
@@ -79,7 +79,7 @@ final class TextCheck: @unchecked Sendable {
   private let webhook: TextWebhook
   private let connections: WebConnections
   private let say: @Sendable (String) -> Void
-  private var calls: [Int: (Result<[Refusal?], TextWebhook.Trouble>) -> Void] = [:]
+  private var calls: [Int: (Result<[Refusal?], TextWebhook.Failure>) -> Void] = [:]
   /// Nil if texts are refused after every failure.
   private var absence: WebhookAbsence?
   private var serial = 0
@@ -119,30 +119,30 @@ final class TextCheck: @unchecked Sendable {
     serial += 1
     calls[serial] = { [self] in finish(refusals(after: $0, of: call, count: events.count) + unasked) }
     WorkerThread.start { [self, serial] in
-      let result = Result { () throws(TextWebhook.Trouble) in try webhook.ask(about: events, over: connections) }
+      let result = Result { () throws(TextWebhook.Failure) in try webhook.ask(about: events, over: connections) }
       loop.submit { [self] in calls.removeValue(forKey: serial)?(result) }
     }
   }
 
   private func refusals(
-    after result: Result<[Refusal?], TextWebhook.Trouble>, of call: WebhookAbsence.Call?, count: Int
+    after result: Result<[Refusal?], TextWebhook.Failure>, of call: WebhookAbsence.Call?, count: Int
   ) -> [Refusal?] {
     switch result {
     case .success(let refusals):
       absence?.noteAnswer()
       return refusals
-    case .failure(let trouble):
-      let publishes = call.flatMap { absence?.note(trouble.kind, of: $0, at: now) } ?? false
-      complain(of: trouble, publishes: publishes)
+    case .failure(let failure):
+      let publishes = call.flatMap { absence?.note(failure.kind, of: $0, at: now) } ?? false
+      complain(of: failure, publishes: publishes)
       return Array(repeating: publishes ? nil : Self.unchecked, count: count)
     }
   }
 
-  private func complain(of trouble: TextWebhook.Trouble, publishes: Bool) {
+  private func complain(of failure: TextWebhook.Failure, publishes: Bool) {
     if let last = complainedAt[publishes], now - last < Self.complainingMilliseconds { return }
     complainedAt[publishes] = now
     let cause = publishes == webhook.publishesWhenAway ? "fails" : "may be overloaded, or refuses the call"
-    say("texts are \(publishes ? "published unchecked" : "refused"), because --check-url \(cause): \(trouble.reason)")
+    say("texts are \(publishes ? "published unchecked" : "refused"), because --check-url \(cause): \(failure.reason)")
   }
 
   private static var unchecked: Refusal {

@@ -22,7 +22,7 @@ extension PostgresStore {
   package func clean(_ cleaning: ResultCleaning, rewritingUpTo bytes: Int64, pause: () throws -> Void) throws {
     guard !cleaning.horizons.isEmpty else { return }
     let server = try pool.connect(primary: true)
-    server.patienceMilliseconds = .max
+    server.timeoutMilliseconds = .max
     try server.execute(PostgresSQL.erasureSettings + "; RESET enable_seqscan")
     try eachGeneration(of: nil, server) { generation, server throws(DatabaseError) in
       try Self.changeRows(of: generation, cleaning, server)

@@ -40,7 +40,7 @@ extension [PostgresGeneration] {
   public var needsAnother: Bool { last?.isOutdated ?? true }
 
   /// Why this process can keep none of a sink's generations up to date, if the reason is their terms.
-  public var spellingTrouble: String? {
+  public var spellingProblem: String? {
     guard inUse.isEmpty, let last, last.version == last.sink.version else { return nil }
     return
       "generation \(last.number) was made with a newer ICU or release than this process has, so it writes nothing. "

@@ -43,7 +43,7 @@ extension PostgresStore {
   package func removeRanking() throws(DatabaseError) {
     let server = try pool.connect(primary: true)
     guard try hasRanking(server) else { return }
-    server.patienceMilliseconds = .max
+    server.timeoutMilliseconds = .max
     try server.execute(PostgresSQL.erasureSettings)
     try server.execute("TRUNCATE \(catalog).ranking")
   }

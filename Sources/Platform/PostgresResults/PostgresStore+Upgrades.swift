@@ -32,9 +32,9 @@ extension PostgresStore {
     try change { server throws(DatabaseError) in
       guard try isNeeded(server) else { return }
       // An index of a large table may take long.
-      let patience = server.patienceMilliseconds
-      server.patienceMilliseconds = .max
-      defer { server.patienceMilliseconds = patience }
+      let timeout = server.timeoutMilliseconds
+      server.timeoutMilliseconds = .max
+      defer { server.timeoutMilliseconds = timeout }
       try server.execute(
         """
         SET LOCAL search_path = \(generation.schema); SET LOCAL statement_timeout = 0; SET LOCAL lock_timeout = '8s';

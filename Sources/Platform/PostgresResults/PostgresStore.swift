@@ -133,7 +133,7 @@ extension PostgresStore: ResultStore {
   /// Gives `body` one state of the database, on a connection without the limits of short queries.
   func readAtLength(_ body: (PostgresConnection) throws(DatabaseError) -> Void) throws(DatabaseError) {
     let server = try pool.connect()
-    server.patienceMilliseconds = .max
+    server.timeoutMilliseconds = .max
     try server.execute(
       "SET statement_timeout = 0; SET idle_in_transaction_session_timeout = '10min'; RESET enable_seqscan")
     try server.transaction("ISOLATION LEVEL REPEATABLE READ READ ONLY") { () throws(DatabaseError) in try body(server) }

@@ -4,7 +4,7 @@ import Primitives
 /// events without an id keep their order.
 public struct AscendingIDs {
   /// If the clock is set back by more than this, ids follow it.
-  private static let patienceMilliseconds: Int64 = 1000
+  private static let maxClockRegressionMilliseconds: Int64 = 1000
 
   private var random: RandomSource
   private var last = EventID(atLeast: 0)
@@ -13,7 +13,7 @@ public struct AscendingIDs {
 
   /// `now`: Unix milliseconds.
   public mutating func next(at now: Int64) -> EventID {
-    if (0...Self.patienceMilliseconds).contains(last.milliseconds - now) {
+    if (0...Self.maxClockRegressionMilliseconds).contains(last.milliseconds - now) {
       // The step is random, so that nobody can send another's next id first.
       let low = last.bits.low &+ 1 &+ random.next() >> 24
       last = EventID(milliseconds: last.milliseconds, random: (last.bits.high, low))

@@ -29,9 +29,9 @@ enum EraserCommand {
     let stop = Signals.terminationFlag()
     await WorkerThread.run {
       let eraser = Eraser(options) { stop.isRaised }
-      let trouble = EraserTrouble(inDataDirectory: directory)
-      eraser.runContinuously(say: { ServiceLog.say(LocalPlatform.eraser, $0) }, troubled: trouble.note)
-      trouble.note(nil)
+      let errorFile = EraserErrorFile(inDataDirectory: directory)
+      eraser.runContinuously(say: { ServiceLog.say(LocalPlatform.eraser, $0) }, reportError: errorFile.note)
+      errorFile.note(nil)
     }
     return .success
   }

@@ -81,7 +81,7 @@ enum GatewayCommand {
     if arguments.has(TextOptions.secret) {
       let file = arguments[TextOptions.secret]
       let renewed = try SecretFile.follow(TextOptions.secret, arguments, service: "gateway") { bytes in
-        guard let last = bytes.lastIndex(where: { $0 > 0x20 }) else { throw SecretTrouble("\(file) is empty") }
+        guard let last = bytes.lastIndex(where: { $0 > 0x20 }) else { throw SecretError("\(file) is empty") }
         return Array(bytes[...last])
       }
       secret = { renewed.value }

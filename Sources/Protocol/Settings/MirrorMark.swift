@@ -13,7 +13,7 @@ package struct MirrorMark: Equatable, Sendable, CustomStringConvertible {
 
   /// An operator's order to give up records. Every replica carries it out by itself, whenever it learns of it. After
   /// that the order no longer applies to its log, so it can stay.
-  package enum Cut: Equatable, Sendable {
+  package enum Truncation: Equatable, Sendable {
     /// Removes the records from the offset on, unless the last one is newer than the epoch.
     case tail(from: Offset, lastEpoch: LeaderEpoch)
     /// Begins again at the offset if the log ends before it.
@@ -31,7 +31,7 @@ package struct MirrorMark: Equatable, Sendable, CustomStringConvertible {
   package var source: TopicID
   /// Copied batches have lower epochs. This cluster's own leaders have this one or higher ones.
   package var epoch: LeaderEpoch
-  package var cuts: [PartitionID: Cut] = [:]
+  package var cuts: [PartitionID: Truncation] = [:]
 
   package init(_ role: Role, mirror: String, source: TopicID = .zero, epoch: LeaderEpoch = .zero) {
     (self.role, self.mirror, self.source, self.epoch) = (role, mirror, source, epoch)

@@ -24,17 +24,17 @@ public struct KeyCache: Sendable {
 
   /// However many tokens name unknown keys, a source is not read more often.
   private static let shortestPause = 2.0
-  private static let pauseAfterTrouble = 30.0
+  private static let retryBackoff = 30.0
 
   private let period: Double
   private var readAt = -Double.infinity
   private var isUrgent = false
-  private var hasTrouble = false
+  private var hasFailed = false
 
   public init(renewingEvery period: Double) { self.period = period }
 
   public func isDue(at now: Double) -> Bool {
-    now - readAt >= min(period, isUrgent ? Self.shortestPause : hasTrouble ? Self.pauseAfterTrouble : period)
+    now - readAt >= min(period, isUrgent ? Self.shortestPause : hasFailed ? Self.retryBackoff : period)
   }
 
   /// A token fits none of the keys, so there may be a new one.
@@ -44,15 +44,15 @@ public struct KeyCache: Sendable {
   public mutating func apply(_ reading: Reading, at now: Double) -> String? {
     let before = self
     (readAt, isUrgent) = (now, false)
-    var trouble: String?
+    var failure: String?
     switch reading {
-    case .keys(let new): (keys, trouble) = (new, new.isEmpty ? "it has no keys" : nil)
-    case .unusable(let reason), .gone(let reason): (keys, trouble) = ([], reason)
-    case .wrong(let reason), .away(let reason): (isUrgent, trouble) = (keys.isEmpty, reason)
+    case .keys(let new): (keys, failure) = (new, new.isEmpty ? "it has no keys" : nil)
+    case .unusable(let reason), .gone(let reason): (keys, failure) = ([], reason)
+    case .wrong(let reason), .away(let reason): (isUrgent, failure) = (keys.isEmpty, reason)
     }
-    hasTrouble = trouble != nil
-    guard let trouble else { return before.hasTrouble ? "its keys are in use" : nil }
-    guard !before.hasTrouble || keys.isEmpty != before.keys.isEmpty else { return nil }
-    return trouble + (keys.isEmpty ? ". Its tokens are refused" : ". The former keys stay in use")
+    hasFailed = failure != nil
+    guard let failure else { return before.hasFailed ? "its keys are in use" : nil }
+    guard !before.hasFailed || keys.isEmpty != before.keys.isEmpty else { return nil }
+    return failure + (keys.isEmpty ? ". Its tokens are refused" : ". The former keys stay in use")
   }
 }

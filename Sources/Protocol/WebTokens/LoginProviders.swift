@@ -6,7 +6,7 @@ public protocol LoginProviders: Sendable {
   func keys(
     at url: String, _ access: ProviderAccess, renewingEvery seconds: Double, say: @escaping @Sendable (String) -> Void
   )
-    throws(LoginTrouble) -> any KeySupply
+    throws(AuthenticationError) -> any KeySupply
   func tokens(from source: TokenSource, say: @escaping @Sendable (String) -> Void) -> any TokenSupply
 }
 
@@ -22,7 +22,7 @@ public protocol KeySupply: AnyObject, Sendable {
 /// A client's token, which is renewed for as long as this object lives.
 public protocol TokenSupply: AnyObject, Sendable {
   /// Returns at once.
-  func token() throws(LoginTrouble) -> ClientToken
+  func token() throws(AuthenticationError) -> ClientToken
   /// A broker has refused the token. Its key may have been withdrawn, so another one is fetched.
   func noteRefusal()
   /// Gets the next token at once, with a new secret. The source must have the same `identity`.
@@ -30,7 +30,7 @@ public protocol TokenSupply: AnyObject, Sendable {
 }
 
 /// Why there is no token or key. It has no secret.
-public struct LoginTrouble: Error, Equatable, CustomStringConvertible {
+public struct AuthenticationError: Error, Equatable, CustomStringConvertible {
   public var description: String
   /// Whether it may end without a change of the settings.
   public var mayPass: Bool

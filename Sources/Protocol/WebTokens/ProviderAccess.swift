@@ -6,7 +6,7 @@ public struct ProviderAccess: Equatable, Sendable {
   /// A file with the token that the provider demands for its keys, as Kubernetes does.
   public let keysTokenFile: String?
   /// The limit for a whole request.
-  public var patienceMilliseconds = 20_000
+  public var timeoutMilliseconds = 20_000
 
   /// `options` are those of `sasl.jaas.config`.
   public init(options: [String: String]) {

@@ -1,7 +1,7 @@
 /// A client's token, and when to get the next one. Times are Unix seconds, because a token's end is.
 public struct TokenCache: Sendable {
   private var token: ClientToken?
-  private var trouble: LoginTrouble?
+  private var failure: AuthenticationError?
   private var due = -Double.infinity
   private var pause = TokenCache.shortestPause
   private let longestUse: Double
@@ -18,14 +18,14 @@ public struct TokenCache: Sendable {
   public init(longestUse: Double) { self.longestUse = longestUse }
 
   /// Whether the source has not been asked yet.
-  public var isNew: Bool { token == nil && trouble == nil }
+  public var isNew: Bool { token == nil && failure == nil }
 
   public func isDue(at now: Double) -> Bool { now >= due }
 
   /// A token stays in use until its end, whatever its source does.
-  public func token(at now: Double) throws(LoginTrouble) -> ClientToken {
+  public func token(at now: Double) throws(AuthenticationError) -> ClientToken {
     if let token, token.expires > now { return token }
-    throw trouble ?? LoginTrouble("its token has not arrived yet", mayPass: true)
+    throw failure ?? AuthenticationError("its token has not arrived yet", mayPass: true)
   }
 
   /// A broker has refused the token. It stays in use until the next one arrives, because other brokers may accept it.
@@ -38,11 +38,11 @@ public struct TokenCache: Sendable {
   public mutating func noteNewSecret() { due = -.infinity }
 
   /// Returns a message for the operator when trouble begins, changes its kind or ends.
-  public mutating func apply(_ outcome: Result<ClientToken, LoginTrouble>, at now: Double) -> String? {
-    let before = trouble
+  public mutating func apply(_ outcome: Result<ClientToken, AuthenticationError>, at now: Double) -> String? {
+    let before = failure
     switch outcome {
     case .success(let new):
-      (token, trouble, pause) = (new, nil, Self.shortestPause)
+      (token, failure, pause) = (new, nil, Self.shortestPause)
       let isRepeated = isRefused && now - arrived < 2 * Self.longestPauseAfterRefusal
       pauseAfterRefusal = isRepeated ? min(pauseAfterRefusal * 2, Self.longestPauseAfterRefusal) : 1
       arrived = now
@@ -51,7 +51,7 @@ public struct TokenCache: Sendable {
       due = now + min(longestUse, max(Self.shortestPause, (new.expires - now) * 0.6))
       return before == nil ? nil : "it gives tokens again"
     case .failure(let new):
-      (trouble, due, pause) = (new, now + pause, min(pause * 2, Self.longestPause))
+      (failure, due, pause) = (new, now + pause, min(pause * 2, Self.longestPause))
       return before?.mayPass == new.mayPass ? nil : new.description
     }
   }

@@ -25,7 +25,7 @@ public struct TokenSource: Equatable, Sendable {
   public static let names = [urlName, idName, secretName, scopeName, encodingName, readTimeoutName, connectTimeoutName]
 
   /// `options` are those of `sasl.jaas.config`, where clients before Kafka 4.1 have their id, secret and scope.
-  public init(properties: [String: String], options: [String: String]) throws(LoginTrouble) {
+  public init(properties: [String: String], options: [String: String]) throws(AuthenticationError) {
     func value(_ name: String, or option: String = "") -> String {
       (properties[name] ?? options[option] ?? "").trimmedAsInJava
     }
@@ -38,21 +38,21 @@ public struct TokenSource: Equatable, Sendable {
     let named = options.filter { $0.key.hasPrefix(Self.extensionPrefix) }
     extensions = Dictionary(named.map { (String($0.key.dropFirst(Self.extensionPrefix.count)), $0.value) }) { $1 }
     guard url.isProviderURL else {
-      throw LoginTrouble("OAUTHBEARER needs \(Self.urlName), which begins with https://, http:// or file:")
+      throw AuthenticationError("OAUTHBEARER needs \(Self.urlName), which begins with https://, http:// or file:")
     }
     guard url.pathOfFileURL != nil || (!id.isEmpty && !secret.isEmpty) else {
-      throw LoginTrouble("OAUTHBEARER needs \(Self.idName) and \(Self.secretName). Assertions are not supported")
+      throw AuthenticationError("OAUTHBEARER needs \(Self.idName) and \(Self.secretName). Assertions are not supported")
     }
-    func milliseconds(_ name: String) throws(LoginTrouble) -> Int? {
+    func milliseconds(_ name: String) throws(AuthenticationError) -> Int? {
       guard let text = properties[name]?.trimmedAsInJava, !text.isEmpty else { return nil }
       guard let number = Int32(text), number >= 0 else {
-        throw LoginTrouble("\(name) must be a number of milliseconds")
+        throw AuthenticationError("\(name) must be a number of milliseconds")
       }
       // Zero means no limit in Java. Here a request always has one, or no other could follow a request that hangs.
       return number > 0 ? Int(number) : nil
     }
-    let reading = try milliseconds(Self.readTimeoutName) ?? access.patienceMilliseconds
-    access.patienceMilliseconds = try min(Int(Int32.max), reading + (milliseconds(Self.connectTimeoutName) ?? 0))
+    let reading = try milliseconds(Self.readTimeoutName) ?? access.timeoutMilliseconds
+    access.timeoutMilliseconds = try min(Int(Int32.max), reading + (milliseconds(Self.connectTimeoutName) ?? 0))
   }
 
   /// What stays the same when a client gets a new secret.
@@ -66,7 +66,7 @@ public struct TokenSource: Equatable, Sendable {
   /// Names and values from which `init` makes the same source, if they are both its properties and its options. They
   /// lack the truststore, which another machine may not have.
   public var portable: [(String, String)] {
-    Array(zip(Self.names, [url, id, secret, scope, "\(encodesHeader)", "\(access.patienceMilliseconds)"]))
+    Array(zip(Self.names, [url, id, secret, scope, "\(encodesHeader)", "\(access.timeoutMilliseconds)"]))
       + [(Self.audienceOption, audience)]
       + extensions.sorted { $0.key < $1.key }.map { (Self.extensionPrefix + $0.key, $0.value) }
   }
@@ -99,24 +99,25 @@ public struct ClientToken: Sendable {
   private static let longestSeconds = 365 * 86_400.0
 
   /// The text of a file. `lifetime` is in seconds, and `now` in Unix seconds.
-  public init(_ saved: String, lifetime: Double? = nil, now: Double) throws(LoginTrouble) {
+  public init(_ saved: String, lifetime: Double? = nil, now: Double) throws(AuthenticationError) {
     text = saved.trimmedAsInJava
     guard !text.isEmpty, text.utf8.allSatisfy({ (0x21...0x7e).contains($0) }) else {
-      throw LoginTrouble("it gives no token, or more than a token")
+      throw AuthenticationError("it gives no token, or more than a token")
     }
     let payload = text.split(separator: ".").dropFirst().first.flatMap { Base64.urlBytes($0) } ?? []
     let stated = (try? JSON(parsing: String(decoding: payload, as: UTF8.self)))?["exp"]?.double
     expires = min(stated ?? now + (lifetime ?? Self.usualSeconds), now + Self.longestSeconds)
-    guard expires > now else { throw LoginTrouble("its token has expired, by this machine's clock") }
+    guard expires > now else { throw AuthenticationError("its token has expired, by this machine's clock") }
   }
 
   /// A provider's answer (RFC 6749, sections 5.1 and 5.2).
-  public init(status: Int, body: [UInt8], now: Double) throws(LoginTrouble) {
+  public init(status: Int, body: [UInt8], now: Double) throws(AuthenticationError) {
     let json = (try? JSON(parsing: String(savedText: body))) ?? .null
     guard status == 200 else {
       // Only the error's code is shown, because a description may repeat the secret.
       let code = json["error"]?.string.flatMap { Self.errorCodes.contains($0) ? " (\($0))" : nil } ?? ""
-      throw LoginTrouble("it answers with \(status)\(code)", mayPass: status >= 500 || status == 408 || status == 429)
+      throw AuthenticationError(
+        "it answers with \(status)\(code)", mayPass: status >= 500 || status == 408 || status == 429)
     }
     let token = json["access_token"]?.string ?? json["id_token"]?.string ?? ""
     try self.init(token, lifetime: json["expires_in"]?.double, now: now)

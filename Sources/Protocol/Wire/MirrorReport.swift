@@ -26,7 +26,7 @@ package struct MirrorReport: WireStruct {
   /// Groups that read in this cluster, or have read here. Their offsets are not the source's.
   package var localGroups: [String] = []
   /// Sentences about what cannot be copied, apart from single partitions.
-  package var troubles: [String] = []
+  package var problems: [String] = []
   /// Those that this broker leads.
   package var partitions: [Partition] = []
   private var laterFields = UnknownTags()
@@ -54,7 +54,7 @@ package struct MirrorReport: WireStruct {
     try c.int32(&groupCount)
     try c.int32(&rightCount)
     try c.strings(&localGroups)
-    try c.strings(&troubles)
+    try c.strings(&problems)
     try c.structures(&partitions)
     try c.tags(&laterFields)
   }
@@ -62,8 +62,8 @@ package struct MirrorReport: WireStruct {
   package struct Partition: WireStruct {
     package var topic = ""
     package var index: Int32 = 0
-    /// A `Trouble`, or empty.
-    package var troubleName = ""
+    /// A `Problem`, or empty.
+    package var problemName = ""
     /// Whether the log is known to be a part of the source's.
     package var isVerified = false
     package var logEnd: Int64 = -1
@@ -91,7 +91,7 @@ package struct MirrorReport: WireStruct {
     package mutating func code(_ c: inout Coder) throws(DecodeError) {
       try c.string(&topic)
       try c.int32(&index)
-      try c.string(&troubleName)
+      try c.string(&problemName)
       try c.bool(&isVerified)
       try c.int64(&logEnd)
       try c.int64(&highWatermark)
@@ -106,11 +106,11 @@ package struct MirrorReport: WireStruct {
       try c.tags(&laterFields)
     }
 
-    package var trouble: Trouble? { Trouble(rawValue: troubleName) }
+    package var problem: Problem? { Problem(rawValue: problemName) }
   }
 
   /// Why a partition needs an operator.
-  package enum Trouble: String, Sendable, CaseIterable {
+  package enum Problem: String, Sendable, CaseIterable {
     case diverged, overtaken, replaced, deleted, denied, unreadable
     /// The only one after which copying goes on.
     case compacted

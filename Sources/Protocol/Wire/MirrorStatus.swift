@@ -25,7 +25,7 @@ package struct MirrorStatus: Sendable {
   package let rightCount: Int
   package let localGroups: [String]
   /// Sentences about everything that needs an operator.
-  package let troubles: [String]
+  package let problems: [String]
   /// Every record that the source had acknowledged before this moment is here. Nil if there is no such moment.
   package let completeUntil: Int64?
   /// How old the newest state of the source is that is here. Milliseconds. Nil during the first copy.
@@ -42,7 +42,7 @@ package struct MirrorStatus: Sendable {
   /// Sentences about what the mirror leaves out or cannot see. They stop nothing.
   package let notes: [String]
   /// The troubles that were not mended when the mirror ended.
-  package let troublesAtPromotion: [String]
+  package let problemsAtPromotion: [String]
   /// After a promotion: transactions that ended after `completeUntil`, so other partitions may lack their records.
   package let doubtfulTransactions: [(producer: Int64, place: TopicPartition)]
   private let ownLegacy: MirrorLegacy?
@@ -73,7 +73,7 @@ package struct MirrorStatus: Sendable {
     // For a moment, two brokers may both believe that they lead a partition.
     let rows = Dictionary(reports.flatMap(\.partitions).map { ($0.place, $0) }) { $0.logEnd >= $1.logEnd ? $0 : $1 }
     partitions = rows.sorted { $0.key < $1.key }.map(\.value)
-    let living = partitions.filter { $0.trouble != .deleted }
+    let living = partitions.filter { $0.problem != .deleted }
     let topicsAt = most { moment($0.topicsAge) }
     let limit = rows.count < partitionCount ? -1 : askedAt
     let complete = max(most(\.completeUntil), living.reduce(min(limit, topicsAt)) { min($0, moment($1.completeAge)) })
@@ -89,9 +89,9 @@ package struct MirrorStatus: Sendable {
 
     let isPromoted = states.contains("promoted") || states.contains("switched")
     lag = isPromoted ? nil : known(caughtUp).map { max(0, askedAt.subtracting(clamping: $0)) }
-    let found = Set(reports.flatMap(\.troubles)).sorted() + Self.sentences(about: partitions)
-    troubles = isPromoted ? [] : found
-    troublesAtPromotion = isPromoted ? found : []
+    let found = Set(reports.flatMap(\.problems)).sorted() + Self.sentences(about: partitions)
+    problems = isPromoted ? [] : found
+    problemsAtPromotion = isPromoted ? found : []
 
     let details = reports.compactMap(\.details)
     rightsCopiedAt = known(most { moment($0.details?.rightsAge ?? $0.topicsAge) })
@@ -107,16 +107,16 @@ package struct MirrorStatus: Sendable {
     word =
       isPromoted
       ? .promoted
-      : !troubles.isEmpty
+      : !problems.isEmpty
         ? .stopped
         : isSilent ? .disconnected : states.contains("switching") ? .switching : lag == nil ? .copying : .following
   }
 
   private static func sentences(about partitions: [MirrorReport.Partition]) -> [String] {
-    MirrorReport.Trouble.allCases.compactMap { trouble in
-      let rows = partitions.filter { $0.trouble == trouble }
+    MirrorReport.Problem.allCases.compactMap { problem in
+      let rows = partitions.filter { $0.problem == problem }
       return rows.first.map {
-        "\($0.place) \(trouble.explanation)" + (rows.count > 1 ? " (and \(rows.count - 1) more)" : "")
+        "\($0.place) \(problem.explanation)" + (rows.count > 1 ? " (and \(rows.count - 1) more)" : "")
       }
     }
   }

@@ -154,7 +154,7 @@ public final class DemoRun: Sendable {
       if let growth {
         show("the cluster grows and shrinks", load, producer)
         result.growth = await growth.value
-        result.troubles += [result.growth?.trouble].compactMap(\.self)
+        result.troubles += [result.growth?.failure].compactMap(\.self)
       }
       try await settle(load, producer, limit, &result)
       try await judge(traffic, load, producer, faults, limit, &result)

@@ -14,7 +14,7 @@ public struct GrowthResult: Sendable, Equatable, JSONConvertible {
   public var spreadMilliseconds: Double?
   /// From the order to remove them until they were gone.
   public var removalMilliseconds: Double?
-  var trouble: String?
+  var failure: String?
 
   public var json: JSON {
     [
@@ -33,12 +33,12 @@ struct Growth: Sendable {
 
   func carryOut() async -> GrowthResult {
     var result = GrowthResult()
-    do { try await carryOut(&result) } catch { result.trouble = "the cluster did not grow and shrink: \(error)" }
+    do { try await carryOut(&result) } catch { result.failure = "the cluster did not grow and shrink: \(error)" }
     return result
   }
 
   private func carryOut(_ result: inout GrowthResult) async throws {
-    let admin = NodeAdmin(servers: cluster.bootstrapServers, patience: DemoRun.limit)
+    let admin = NodeAdmin(servers: cluster.bootstrapServers, timeout: DemoRun.limit)
     try await sleep(untilShare: 0.1)
     var begin = MonotonicClock.nanoseconds
     let added = try await cluster.addNodes(3)

@@ -7,10 +7,10 @@ private func outcome(of readings: [String?]) -> (used: [String], news: [Renewal<
   var used: [String] = []
   let news = readings.compactMap { reading in
     renewal.look {
-      guard let reading else { throw SecretTrouble("missing") }
+      guard let reading else { throw SecretError("missing") }
       return reading
     } use: { content in
-      guard content != "invalid" else { throw SecretTrouble("invalid") }
+      guard content != "invalid" else { throw SecretError("invalid") }
       used.append(content)
     }
   }
@@ -22,12 +22,12 @@ private func outcome(of readings: [String?]) -> (used: [String], news: [Renewal<
   #expect(used == ["new"] && news == [.renewed])
 }
 
-@Test func eachTroubleKeepsTheOldSecretAndIsReportedOnce() {
+@Test func eachFailureKeepsTheOldSecretAndIsReportedOnce() {
   let (used, news) = outcome(of: [nil, nil, nil, "invalid", "invalid", "invalid"])
   #expect(used.isEmpty && news == [.kept(reason: "missing"), .kept(reason: "invalid")])
 }
 
-@Test func aTroubleThatReturnsIsReportedAgain() {
+@Test func aRecurringFailureIsReportedAgain() {
   let (used, news) = outcome(of: [nil, nil, "old", "old", nil, nil])
   #expect(used.isEmpty && news == [.kept(reason: "missing"), .kept(reason: "missing")])
 }

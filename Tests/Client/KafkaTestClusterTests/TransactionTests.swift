@@ -145,7 +145,7 @@ import Testing
   @Test func eachRecordIsCopiedOnce() async throws {
     let texts = (1...12).map { "letter \($0)" }
     try await producer().transaction { for text in texts + ["end"] { try await $0.send(letter(text)) } }
-    var troubles = ["letter 3", "letter 6", "letter 9"]
+    var failures = ["letter 3", "letter 6", "letter 9"]
     for last in ["letter 9", "end"] {
       let producer = try await producer("copier")
       let member = try GroupMember(
@@ -160,9 +160,9 @@ import Testing
             try await producer.transaction { transaction in
               try await transaction.send(ProducerRecord(topic: "copies", value: record.text))
               try await transaction.add(offsets: [partition: record.offset + 1], of: member)
-              guard record.text == troubles.first else { return }
+              guard record.text == failures.first else { return }
               await transaction.flush()
-              switch troubles.removeFirst() {
+              switch failures.removeFirst() {
               case "letter 3": throw ChangeOfMind()
               case "letter 6":
                 let coordinator = Int(try await admin.coordinator(ofTransactionalID: "copier").id)
@@ -180,7 +180,7 @@ import Testing
       }
       await member.finish()
     }
-    #expect(try await read("copies") == texts && troubles.isEmpty)
+    #expect(try await read("copies") == texts && failures.isEmpty)
     // The group gets a marker of its own, maybe later, and leaders move back to the restarted broker.
     let end = ContinuousClock.now + .seconds(60)
     while true {

@@ -57,7 +57,7 @@ private func compared(_ local: Log, with source: Log, by earlier: PartitionMirro
 @Test func aSourceThatLostRecordsStopsTheMirrorAtTheFork() {
   #expect(compared(Log(), with: Log(epochs: [(0, 0), (1, 100)], end: Offset(150))).isVerified)
   let mirror = compared(Log(), with: Log(epochs: [(0, 0), (1, 90)], end: Offset(150)))
-  #expect(mirror.trouble == .diverged && mirror.ownFrom == Offset(90) && mirror.resumeAt == Offset(90))
+  #expect(mirror.problem == .diverged && mirror.ownFrom == Offset(90) && mirror.resumeAt == Offset(90))
 }
 
 @Test func historiesWhoseEpochsOverlapCannotBeCut() {
@@ -70,14 +70,14 @@ private func compared(_ local: Log, with source: Log, by earlier: PartitionMirro
 
 @Test func onlyANewLogMayBeginAtTheSourcesStart() {
   let source = Log(start: Offset(120), end: Offset(150))
-  #expect(compared(Log(), with: source).trouble == .overtaken)
+  #expect(compared(Log(), with: source).problem == .overtaken)
   #expect(compared(Log(epochs: [], end: .zero, highWatermark: .zero), with: source).isVerified)
 }
 
 @Test func aRejoinedLogIsNotDeletedBecauseItsSourceBeginsAtItsEnd() {
   let source = Log(epochs: [(500, 100)], start: Offset(100))
   let rejoined = compared(Log(), with: source)
-  #expect(rejoined.trouble == .diverged && rejoined.ownFrom == .zero)
+  #expect(rejoined.problem == .diverged && rejoined.ownFrom == .zero)
   var old = PartitionMirror()
   old.wasComplete = true
   #expect(compared(Log(), with: source, by: old).isVerified)
@@ -112,7 +112,7 @@ private func compared(_ local: Log, with source: Log, by earlier: PartitionMirro
 func equalEpochsWithOtherRecordsStopTheMirrorAtTheFirstDifference(fork: Int64) {
   for end in [Offset(100), Offset(150)] {
     let mirror = compared(Log(), with: Log(end: end, otherFrom: fork))
-    #expect(mirror.trouble == .diverged && mirror.ownFrom == Offset(fork) && mirror.resumeAt == .none)
+    #expect(mirror.problem == .diverged && mirror.ownFrom == Offset(fork) && mirror.resumeAt == .none)
   }
 }
 
@@ -137,7 +137,7 @@ func equalEpochsWithOtherRecordsStopTheMirrorAtTheFirstDifference(fork: Int64) {
   var deleted = compared(Log(), with: Log())
   deleted.lose(.deleted, Log())
   for stopped in [compared(Log(), with: Log(otherFrom: 90)), PartitionMirror(after: .diverged), deleted] {
-    #expect(compared(Log(), with: Log(start: Offset(100), end: Offset(150)), by: stopped).trouble == .diverged)
+    #expect(compared(Log(), with: Log(start: Offset(100), end: Offset(150)), by: stopped).problem == .diverged)
     #expect(compared(Log(), with: Log(end: Offset(150), removed: 90..<120), by: stopped).ownFrom == Offset(90))
     #expect(compared(Log(), with: Log(end: Offset(150)), by: stopped).isVerified)
   }
@@ -148,7 +148,7 @@ func equalEpochsWithOtherRecordsStopTheMirrorAtTheFirstDifference(fork: Int64) {
   restarted.wasComplete = true
   let empty = Log(epochs: [], end: .zero, highWatermark: .zero)
   let mirror = compared(empty, with: Log(start: Offset(4)), by: restarted)
-  #expect(mirror.trouble == .overtaken && mirror.resumeAt == Offset(4))
+  #expect(mirror.problem == .overtaken && mirror.resumeAt == Offset(4))
   #expect(compared(empty, with: Log(), by: restarted).isVerified)
 }
 
@@ -164,10 +164,10 @@ func equalEpochsWithOtherRecordsStopTheMirrorAtTheFirstDifference(fork: Int64) {
 @Test func aStopIsStoredUntilItsPartitionFollowsOrIsDeleted() throws {
   let topics = ["posts": try #require(TopicID("AAAAAAAAAAAAAAAAAAAAAQ"))]
   var row = MirrorReport.Partition()
-  (row.topic, row.troubleName, row.logEnd) = ("posts", "diverged", 100)
+  (row.topic, row.problemName, row.logEnd) = ("posts", "diverged", 100)
   let stored = StoredStop.list(after: [], [row], topics: topics)
   #expect(stored == ["AAAAAAAAAAAAAAAAAAAAAQ:0:diverged:100"])
-  row.troubleName = ""
+  row.problemName = ""
   #expect(StoredStop.list(after: stored, [row], topics: topics) == stored)
   #expect(StoredStop.list(after: stored, [], topics: [:]).isEmpty)
   row.isVerified = true

@@ -305,7 +305,7 @@ import Wire
     try reset(to: 0)
     #expect(fetch() == [0])
     #expect(say(.reject, 0...0) == .requestTimedOut)
-    #expect(figures?.letterTrouble == "the topic dlq.jobs needs errors.deadletterqueue.group.enable=true")
+    #expect(figures?.deadLetterError == "the topic dlq.jobs needs errors.deadletterqueue.group.enable=true")
     #expect(set("errors.deadletterqueue.group.enable", to: "true", ofType: 2, named: "dlq.jobs") == ErrorCode.none)
     try nodes.untilDone(cluster, "write the letter") { figures?.counts.deadLetters == 1 }
     #expect(figures?.waitingLetters == 0)

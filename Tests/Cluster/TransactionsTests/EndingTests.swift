@@ -53,9 +53,9 @@ import Testing
     bench.ask(.end(isCommit: true, producer, raisesEpoch: false))
     let own = bench.send(.add([right], producer, raisesEpoch: false))
     let shared = bench.send(.verify([right], producer), isShared: true)
-    bench.pass(TransactionConfiguration.sharedPatience)
+    bench.pass(TransactionConfiguration.sharedConnectionTimeout)
     #expect(bench.responses[shared] == .failed(.concurrentTransactions) && bench.responses[own] == nil)
-    bench.pass(TransactionConfiguration.patience)
+    bench.pass(TransactionConfiguration.requestTimeout)
     #expect(bench.responses[own] == .failed(.concurrentTransactions) && bench.record?.state == .prepareCommit)
   }
 

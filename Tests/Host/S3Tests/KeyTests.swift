@@ -59,7 +59,7 @@ func source(file: String? = nil, _ variables: [String: String] = [:]) throws -> 
   }
 
   @Test func aHangingProcessIsEnded() {
-    let process = CredentialProcess(command: "tail -f /dev/null", patience: .milliseconds(50))
+    let process = CredentialProcess(command: "tail -f /dev/null", timeout: .milliseconds(50))
     let failure = #expect(throws: ObjectFailure.self) { try process.fetch() }
     #expect(failure?.description.contains("does not end") == true)
   }

@@ -31,7 +31,7 @@ import Testing
     let loop = try EventLoop()
     let facts = AskedFacts(
       loop, SocialReader(directory: "/nonexistent"), .standard,
-      patience: .init(lookUp: long, resultsMilliseconds: waiting)
+      timeouts: .init(lookUp: long, resultsMilliseconds: waiting)
     ) { partition, _, _ in isComplete(partition) }
     let events = try batch(
       #""type":"suspend","user_id":3,"target_id":8,"reason":"spam""#, #""type":"post","user_id":3,"text":"a""#,
@@ -88,7 +88,7 @@ import Testing
 
   @Test func nobodyWaitsForAnOverdueQuery() throws {
     let (loop, answered) = (try EventLoop(), Answered())
-    let lookUp = SharedLookUp<Int, Int>(loop, patience: .milliseconds(1)) { [answered] keys in
+    let lookUp = SharedLookUp<Int, Int>(loop, timeout: .milliseconds(1)) { [answered] keys in
       answered.queries.append(keys)
       return {
         // It hangs until its askers have given up.

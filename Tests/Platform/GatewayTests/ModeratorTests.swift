@@ -59,7 +59,7 @@ private func code(_ result: Result<EventCheck.Accepted, Refusal>) -> String {
 
 @Test(arguments: ["", "{}", #"{"verdicts":[]}"#, #"{"verdicts":[{"allow":"true"}]}"#, #"{"verdicts":[true]}"#])
 func anUnclearAnswerOfTheWebhookAllowsNothing(_ body: String) {
-  #expect(throws: TextWebhook.Trouble.self) { try TextWebhook.refusals(in: Array(body.utf8), count: 1) }
+  #expect(throws: TextWebhook.Failure.self) { try TextWebhook.refusals(in: Array(body.utf8), count: 1) }
 }
 
 @Test(arguments: ["take_down", "restore", "dismiss"]) func nobodyDecidesAnOwnCase(_ type: String) {

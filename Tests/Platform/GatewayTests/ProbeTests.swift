@@ -39,16 +39,16 @@ private func progress(next: Int64, asides: Int64 = 0) -> [PartitionName: SocialR
   @Test mutating func writesFailUntilTheSamePartitionStoresAProbe() {
     #expect(core.tick(partitions: 3) == first)
     for _ in 0..<4 { #expect(core.tick(partitions: 3) == nil) }
-    #expect(core.writeTrouble == nil)
+    #expect(core.writeFailure == nil)
     #expect(core.tick(partitions: 3) == nil)
-    #expect(core.writeTrouble == "the brokers have not acknowledged a probe for 5 s")
+    #expect(core.writeFailure == "the brokers have not acknowledged a probe for 5 s")
     core.failed("timed out")
     #expect(core.tick(partitions: 3) == first)
-    #expect(core.writeTrouble == "timed out" && !core.isStandby)
+    #expect(core.writeFailure == "timed out" && !core.isStandby)
     core.failed("refused", isStandby: true)
     #expect(core.isStandby)
     core.stored(at: LogPlace(first, offset: 0))
-    #expect(core.writeTrouble == nil && !core.isStandby)
+    #expect(core.writeFailure == nil && !core.isStandby)
   }
 
   @Test mutating func aConsumerThatStandsStillIsStaleWithoutAnyUser() {
@@ -82,7 +82,7 @@ private func progress(next: Int64, asides: Int64 = 0) -> [PartitionName: SocialR
     #expect(core.results(of: .timeline).isCurrent)
   }
 
-  @Test mutating func oneFailedReadIsNoTrouble() {
+  @Test mutating func oneFailedReadIsTolerated() {
     for failures in 1...3 {
       core.read(.timeline, nil, behind: nil)
       #expect(core.results(of: .timeline).isReadable == (failures < 3))

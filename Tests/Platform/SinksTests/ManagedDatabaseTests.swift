@@ -124,10 +124,10 @@ private func plainPool(_ user: String, limit: Int = -1, hosts: Int = 1) throws -
 @Test func aProcessWithAnOlderICUSaysWhyItWritesNothing() throws {
   let world = try World(.database)
   let store = try #require(world.database)
-  #expect(try store.generations(of: .searchIndex).spellingTrouble == nil)
+  #expect(try store.generations(of: .searchIndex).spellingProblem == nil)
   let catalog = try store.generations(of: .timeline)[0].schema.replacing("timeline_1", with: "platform")
   try store.pool.connect().execute("UPDATE \(catalog).generation SET spelling = spelling + 4 WHERE spelling > 0")
-  #expect(try store.generations(of: .searchIndex).spellingTrouble?.contains("rebuild search-index") == true)
+  #expect(try store.generations(of: .searchIndex).spellingProblem?.contains("rebuild search-index") == true)
   _ = try ResultPlace.database(store).rebuild(.searchIndex)
-  #expect(try store.generations(of: .searchIndex).spellingTrouble == nil)
+  #expect(try store.generations(of: .searchIndex).spellingProblem == nil)
 }

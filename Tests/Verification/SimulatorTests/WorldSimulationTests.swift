@@ -5,7 +5,7 @@ private let batch = SimulationBatch<WorldSimulation>(
   variable: "WORLD_SEED", test: "featuresKeepTheirPromisesTogether", seeds: 8,
   reaches: ["nodes.transactionsCommitted", "bucket.offloads", "rights.refusedWrites"])
 
-/// Goal: no mix of features, accidents and an operator's deeds breaks a promise. Method: random histories.
+/// Goal: no mix of features, accidents and an operator's actions breaks a promise. Method: random histories.
 /// `scripts/check-release` runs enough of them to reach every pair.
 @Test func featuresKeepTheirPromisesTogether() { batch.keepsItsPromises() }
 
@@ -18,11 +18,11 @@ private let batch = SimulationBatch<WorldSimulation>(
   #expect(outcome.counters.growth.joins > 0 && outcome.counters.bucket.claimsOfRestores > 0)
 }
 
-@Test func seedsChooseEveryDeedWithEveryFeature() {
+@Test func seedsChooseEveryOperatorActionWithEveryFeature() {
   let worlds = (1...1000).map { WorldSimulation(seed: $0).world }
   for feature in WorldFeature.allCases {
-    let deeds = worlds.filter { $0.features.contains(feature) }.flatMap(\.deeds)
-    #expect(Set(deeds) == Set(Deed.allCases), "\(feature)")
+    let actions = worlds.filter { $0.features.contains(feature) }.flatMap(\.actions)
+    #expect(Set(actions) == Set(OperatorAction.allCases), "\(feature)")
   }
 }
 

@@ -135,10 +135,10 @@ extension Admin {
 
   /// A cluster's first share group creates the topic of the states, whose coordinators then need a moment.
   private func awaitingCoordinators<Value>(
-    for patience: Duration, _ work: () async throws(BrokerError) -> Value
+    for timeout: Duration, _ work: () async throws(BrokerError) -> Value
   ) async throws(BrokerError) -> Value {
     let early: [ErrorCode] = [.coordinatorNotAvailable, .coordinatorLoadInProgress, .notCoordinator]
-    let deadline = ContinuousClock.now + patience
+    let deadline = ContinuousClock.now + timeout
     while true {
       do throws(BrokerError) { return try await work() } catch {
         guard case .refused(let code, _) = error, early.contains(code), .now < deadline, !Task.isCancelled else {

@@ -64,7 +64,7 @@ public final class BrokerConnection: Sendable {
   ) throws(BrokerError) -> BrokerConnection {
     // The provider has a timeout of its own. The login says why there is no token.
     if let tokens = security.login?.tokens {
-      _ = try? tokens.token(by: Self.deadline(after: .milliseconds(tokens.source.access.patienceMilliseconds), end: end))
+      _ = try? tokens.token(by: Self.deadline(after: .milliseconds(tokens.source.access.timeoutMilliseconds), end: end))
     }
     let deadline = Self.deadline(after: timeout, end: end)
     let connection = try BrokerConnection(address, clientID: clientID, security, by: deadline, end: end)

@@ -14,8 +14,8 @@ final class BrokerWatch: Sendable {
     let pause: OpaquePointer
   }
 
-  private static let shortestPatience = Duration.milliseconds(100)
-  private static let longestPatience = Duration.seconds(1)
+  private static let minTimeout = Duration.milliseconds(100)
+  private static let maxTimeout = Duration.seconds(1)
   /// Each answer lists all partitions of its topic. Above this number, that costs more than the client's own work.
   private static let fewPartitions: Int32 = 300
 
@@ -78,34 +78,34 @@ final class BrokerWatch: Sendable {
 
   private func watch(_ mine: Handles) {
     var departed = DepartedBrokers()
-    var patience = Self.shortestPatience
+    var timeout = Self.minTimeout
     var lastAnswer = ContinuousClock.now
     while handles.withLock({ $0 != nil }) {
       let asked = ContinuousClock.now
       // After a broker has left, the answer also tells librdkafka the new leaders.
       let isCalm = departed.addresses.isEmpty
       let topic = topics.withLock { all in all.first { !isCalm || $0.partitions <= Self.fewPartitions } ?? all.first }
-      let brokers = brokers(mine.client, about: topic?.name, within: patience)
+      let brokers = brokers(mine.client, about: topic?.name, within: timeout)
       let now = ContinuousClock.now
       departed.see(brokers, at: now)
       sockets.bar(departed.addresses)
       // A question may go to the silent broker, so it must be given up soon. Only a slow network needs more patience.
       if brokers != nil {
-        if now > lastAnswer + Self.longestPatience * 2 { LibraryLogins.noteReturn(of: mine.client) }
+        if now > lastAnswer + Self.maxTimeout * 2 { LibraryLogins.noteReturn(of: mine.client) }
         lastAnswer = now
-        patience = min(max(Self.shortestPatience, (now - asked) * 2), patience)
+        timeout = min(max(Self.minTimeout, (now - asked) * 2), timeout)
       } else if now > lastAnswer + DepartedBrokers.longestSilence {
-        patience = min(patience * 2, Self.longestPatience)
+        timeout = min(timeout * 2, Self.maxTimeout)
       }
-      let interval = book == nil && topic?.partitions ?? 0 > Self.fewPartitions ? Self.longestPatience : interval
+      let interval = book == nil && topic?.partitions ?? 0 > Self.fewPartitions ? Self.maxTimeout : interval
       let rest = Int32(clamping: Int((interval - (now - asked)) / .milliseconds(1)))
       if rest > 0 { rd_kafka_queue_poll(mine.pause, rest) }
     }
   }
 
   /// The addresses of the cluster's brokers. Nil without an answer.
-  private func brokers(_ client: OpaquePointer, about name: String?, within patience: Duration) -> Set<String>? {
-    guard let metadata = streamsocial_metadata(client, name, Int32(patience / .milliseconds(1))) else { return nil }
+  private func brokers(_ client: OpaquePointer, about name: String?, within timeout: Duration) -> Set<String>? {
+    guard let metadata = streamsocial_metadata(client, name, Int32(timeout / .milliseconds(1))) else { return nil }
     defer { rd_kafka_metadata_destroy(metadata) }
     let count = metadata.pointee.topic_cnt == 1 ? metadata.pointee.topics.pointee.partition_cnt : 0
     topics.withLock { all in if let index = all.firstIndex(where: { $0.name == name }) { all[index].partitions = count }

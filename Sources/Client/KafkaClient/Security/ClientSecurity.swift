@@ -29,7 +29,7 @@ public final class ClientSecurity: Sendable {
   let record = LoginRecord()
   /// Why the brokers have lately rejected these clients, as a sentence. Nil if they have not.
   package var trouble: String? {
-    guard let rejection = record.trouble else { return nil }
+    guard let rejection = record.failure else { return nil }
     guard let failure = login?.tokens?.failure, !rejection.contains(failure) else { return rejection }
     return "\(rejection). The provider gives no new token: \(failure)"
   }
@@ -69,7 +69,7 @@ public final class ClientSecurity: Sendable {
     var tokens: RenewedToken?
 
     /// It may wait for the first token.
-    func client(by deadline: ContinuousClock.Instant) throws(LoginTrouble) -> SaslClient {
+    func client(by deadline: ContinuousClock.Instant) throws(AuthenticationError) -> SaslClient {
       var random = SystemRandomNumberGenerator()
       return SaslClient(
         mechanism, user: user, password: try tokens?.token(by: deadline).text ?? password,
@@ -141,11 +141,11 @@ public final class ClientSecurity: Sendable {
       try StatedSecurity(ClientProperties(file: file))
     } open: { new in
       guard new.differsOnlyInSecrets(from: first) else {
-        throw SecretTrouble("a secret is missing, or more than secrets has changed, which needs a restart")
+        throw SecretError("a secret is missing, or more than secrets has changed, which needs a restart")
       }
       let opened = try Self.open(new, tokens)
       guard opened.context?.validity?.contains(WallClock.milliseconds / 1000) != false else {
-        throw SecretTrouble("the certificate or its authority has expired, or is not valid yet")
+        throw SecretError("the certificate or its authority has expired, or is not valid yet")
       }
       if let source = new.tokenSource { tokens?.replace(source) }
       return opened

@@ -34,7 +34,7 @@ enum LibraryLogins {
   /// librdkafka does not connect before it has a token.
   private static func give(_ tokens: RenewedToken, to client: OpaquePointer?) {
     let isNew = tokens.isNew
-    do throws(LoginTrouble) {
+    do throws(AuthenticationError) {
       let token = try tokens.token()
       let copies = tokens.source.extensions.flatMap { [strdup($0.key), strdup($0.value)] }
       defer { for copy in copies { free(copy) } }

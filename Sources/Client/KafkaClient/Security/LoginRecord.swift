@@ -3,7 +3,7 @@ import Synchronization
 /// Remembers why the clients with one login are rejected, for the log and for health checks.
 final class LoginRecord: Sendable {
   private struct State {
-    var trouble: (reason: String, seen: ContinuousClock.Instant)?
+    var failure: (reason: String, seen: ContinuousClock.Instant)?
     /// What the log has said since the last success.
     var reported: String?
     var nextReport = ContinuousClock.now
@@ -12,7 +12,7 @@ final class LoginRecord: Sendable {
   private let state = Mutex(State())
 
   /// librdkafka repeats an error every 30 seconds.
-  private static let troubleLasts = Duration.seconds(45)
+  private static let failureLifetime = Duration.seconds(45)
   /// One broker may reject what the others accept, many times a second. A trouble that lasts is reported again, because
   /// not every client tells of a success in between.
   private static let reportPause = Duration.seconds(20)
@@ -20,8 +20,8 @@ final class LoginRecord: Sendable {
   private static let delay =
     "cannot log in: no answer came in time; brokers delay their refusal of a wrong password or token"
 
-  var trouble: String? {
-    state.withLock { $0.trouble }.flatMap { .now - $0.seen < Self.troubleLasts ? $0.reason : nil }
+  var failure: String? {
+    state.withLock { $0.failure }.flatMap { .now - $0.seen < Self.failureLifetime ? $0.reason : nil }
   }
 
   func noteRejection(_ reason: String) { note("cannot log in: \(reason)") }
@@ -30,7 +30,7 @@ final class LoginRecord: Sendable {
     let isNews = state.withLock { state in
       // A busy broker looks like one that delays a refusal.
       let explainsDelay = state.reported == Self.delay && text != Self.delay
-      state.trouble = (text, .now)
+      state.failure = (text, .now)
       guard explainsDelay || .now >= state.nextReport else { return false }
       state.reported = text
       state.nextReport = .now + Self.reportPause
@@ -40,11 +40,11 @@ final class LoginRecord: Sendable {
   }
 
   /// A login got no answer in time. After a few failures from one address, brokers delay their refusal for that long.
-  func noteDelay() { note(trouble ?? Self.delay) }
+  func noteDelay() { note(failure ?? Self.delay) }
 
   func noteSuccess() {
     let wasReported = state.withLock { state in
-      state.trouble = nil
+      state.failure = nil
       return state.reported.take() != nil
     }
     if wasReported { ClientSecurity.say("logs in again") }

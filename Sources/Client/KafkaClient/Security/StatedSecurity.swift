@@ -74,7 +74,8 @@ struct StatedSecurity: Equatable, Sendable {
   {
     var values: [String: String] = [:]
     for name in TokenSource.names { values[name] = try properties.value(name) }
-    do throws(LoginTrouble) { return try TokenSource(properties: values, options: module?.options ?? [:]) } catch {
+    do throws(AuthenticationError) { return try TokenSource(properties: values, options: module?.options ?? [:]) } catch
+    {
       throw properties.problem(error.description, with: TokenSource.urlName)
     }
   }

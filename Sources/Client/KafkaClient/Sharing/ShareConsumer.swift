@@ -170,7 +170,7 @@ public actor ShareConsumer {
     switch await session.fetch(route.partitions, limit: limit, wait: wait) {
     case .success(let delivery):
       // The error comes again with the next request, and the records must not wait for their locks to end.
-      if let trouble = delivery.trouble, delivery.records.isEmpty || !trouble.endsWork { try note(trouble) }
+      if let failure = delivery.failure, delivery.records.isEmpty || !failure.endsWork { try note(failure) }
       return delivery
     case .failure(let error):
       leaders.forget(leader.id)

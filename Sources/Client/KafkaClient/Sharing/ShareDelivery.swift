@@ -8,7 +8,7 @@ struct ShareDelivery: Sendable {
   /// Whether it has also locked offsets without a record.
   var hasGaps = false
   /// The error of a partition.
-  var trouble: BrokerError?
+  var failure: BrokerError?
 }
 
 /// The locked part of one partition in a ShareFetch response. The batches also have records that others hold.

@@ -22,7 +22,7 @@ actor ShareMembership {
 
   static let feature = "share groups; they need StreamSocial 0.5 or Apache Kafka 4.2"
   /// The timeout of a request that can be repeated without harm.
-  static let patience = Duration.seconds(10)
+  static let timeout = Duration.seconds(10)
   private static let leavingEpoch: Int32 = -1
   private static let pause = Duration.milliseconds(250)
 
@@ -67,7 +67,7 @@ actor ShareMembership {
   }
 
   /// Sends heartbeats until the task is cancelled.
-  func stay(_ onTrouble: @Sendable (BrokerError) -> Void) async {
+  func stay(_ onError: @Sendable (BrokerError) -> Void) async {
     while (try? await Task.sleep(for: interval)) != nil {
       do { try await heartbeat() } catch {
         interval = Self.pause
@@ -81,7 +81,7 @@ actor ShareMembership {
           return
         default:
           coordinator = nil
-          onTrouble(error)
+          onError(error)
         }
       }
     }
@@ -105,7 +105,7 @@ actor ShareMembership {
     request.memberId = memberID
     request.memberEpoch = epoch
     request.subscribedTopicNames = topics
-    let response = try await findCoordinator().send(request, timeout: Self.patience)
+    let response = try await findCoordinator().send(request, timeout: Self.timeout)
     try BrokerError.check(response.errorCode, response.errorMessage ?? "group \(group)")
     epoch = response.memberEpoch
     interval = .milliseconds(max(50, response.heartbeatIntervalMs))
@@ -129,7 +129,7 @@ actor ShareMembership {
   }
 
   func clusterState() async throws(BrokerError) -> ClusterState {
-    let state = try await anyBroker().clusterState(ofTopics: topics, timeout: Self.patience)
+    let state = try await anyBroker().clusterState(ofTopics: topics, timeout: Self.timeout)
     brokers = state.brokers.map(\.address)
     return state
   }
@@ -145,7 +145,7 @@ actor ShareMembership {
     if let coordinator { return coordinator }
     let broker = try await anyBroker()
     guard broker.version(for: ShareGroupHeartbeatRequest.self) != nil else { throw .unsupported(api: Self.feature) }
-    let found = try await connect(to: Admin(broker).coordinator(of: group, timeout: Self.patience).address)
+    let found = try await connect(to: Admin(broker).coordinator(of: group, timeout: Self.timeout).address)
     coordinator = found
     return found
   }

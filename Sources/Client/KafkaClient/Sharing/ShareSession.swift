@@ -85,7 +85,7 @@ actor ShareSession {
     for (id, row) in rows {
       guard let topic = partitions[id] else { continue }
       let place = "\(topic)-\(row.partitionIndex)"
-      if let code = ErrorCode(failure: row.errorCode) { delivery.trouble = .refused(code: code, message: place) }
+      if let code = ErrorCode(failure: row.errorCode) { delivery.failure = .refused(code: code, message: place) }
       let locked: LockedRanges
       do { locked = try LockedRanges(row, of: topic) } catch {
         let all =

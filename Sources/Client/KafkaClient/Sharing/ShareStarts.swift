@@ -18,7 +18,7 @@ struct ShareStarts {
   let coordinator: BrokerConnection
 
   private var admin: Admin { Admin(coordinator) }
-  private var timeout: Duration { ShareMembership.patience }
+  private var timeout: Duration { ShareMembership.timeout }
   static let setting = "share.auto.offset.reset"
 
   /// Throws if the topic is new to the group, and the group cannot start at `requested`.

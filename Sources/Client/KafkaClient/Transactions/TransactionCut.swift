@@ -41,10 +41,10 @@ package struct TransactionCut: Sendable {
 }
 
 extension BrokerConnection {
-  /// Looks again and again, until no producer is busy or `patience` is over. Nil if the brokers are too old to tell.
-  package func transactionCut(of topic: String, patience: Duration) async throws -> TransactionCut? {
+  /// Looks again and again, until no producer is busy or `timeout` is over. Nil if the brokers are too old to tell.
+  package func transactionCut(of topic: String, timeout: Duration) async throws -> TransactionCut? {
     guard version(for: DescribeProducersRequest.self) != nil else { return nil }
-    let deadline = ContinuousClock.now + patience
+    let deadline = ContinuousClock.now + timeout
     var (cut, leaders) = (TransactionCut(), [Leader]())
     while true {
       do throws(BrokerError) {

@@ -63,7 +63,7 @@ package final class ControllerClient {
   package func noteBusy(_ partitions: [TopicIDPartition]) { local?.step(.busyPartitions(partitions)) }
 
   /// Sends a request to the active controller. If controllers change, it tries again until `timeout`. Calls `done` with
-  /// nil if there is no response in time. For a client's request, that may be later; see `clientsPatience`.
+  /// nil if there is no response in time. For a client's request, that may be later; see `clientTimeout`.
   ///
   /// `version` is that of the client's request that is forwarded, or the newest. `sender` is that client.
   package func call<Request: ControllerRequest>(
@@ -76,7 +76,7 @@ package final class ControllerClient {
   /// Clients' requests share a connection, and a timeout closes it. Then all others are sent again, although the
   /// controller may have carried them out. So each request waits at least this long, even if its client does not. A
   /// controller that does not respond for so long has lost its role.
-  private static let clientsPatience = TimeSpan.seconds(10)
+  private static let clientTimeout = TimeSpan.seconds(10)
   private static let shortestPause = TimeSpan.milliseconds(20)
   private static let longestPause = TimeSpan.milliseconds(160)
 
@@ -118,7 +118,7 @@ package final class ControllerClient {
         finish(response.map(Result.success) ?? .failure(.notController))
       }
     } else if let channel = channel(to: leader, for: request) {
-      let timeout = max(request.sender == nil ? Self.clientsPatience : .milliseconds(1), deadline - loop.now)
+      let timeout = max(request.sender == nil ? Self.clientTimeout : .milliseconds(1), deadline - loop.now)
       if let sender {
         channel.send(request, version: version, from: sender, timeout: timeout, finish)
       } else {

@@ -34,7 +34,7 @@ package struct ShareReport: WireStruct {
   package var recentlyLost: Int64 = 0
   package var waitingLetters: Int64 = 0
   /// Why dead letters cannot be written.
-  package var letterTrouble: String?
+  package var deadLetterError: String?
   package var waitsForBucket = false
   /// At most ``mostFullWindows``.
   package var fullWindows: [FullWindow] = []
@@ -67,7 +67,7 @@ package struct ShareReport: WireStruct {
     try c.int64(&recentlyDropped)
     try c.int64(&recentlyLost)
     try c.int64(&waitingLetters)
-    try c.nullableString(&letterTrouble)
+    try c.nullableString(&deadLetterError)
     try c.bool(&waitsForBucket)
     try c.structures(&fullWindows)
     try c.tags(&laterFields)

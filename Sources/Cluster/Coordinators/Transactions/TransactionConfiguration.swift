@@ -16,10 +16,10 @@ package struct TransactionConfiguration: Sendable {
 
   /// How long a request waits for the previous transaction's markers, for a load, or for its own record's replicas.
   /// After that it fails with an error that clients retry.
-  static let patience = TimeSpan.seconds(2)
+  static let requestTimeout = TimeSpan.seconds(2)
   /// How long after a transaction's end a shared connection still waits for its markers. They take a millisecond unless
   /// a broker has failed.
-  static let sharedPatience = TimeSpan.milliseconds(50)
+  static let sharedConnectionTimeout = TimeSpan.milliseconds(50)
   /// The pause after a failed append that no client will repeat.
   static let retryPause = TimeSpan.milliseconds(100)
 

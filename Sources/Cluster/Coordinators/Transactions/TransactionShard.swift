@@ -109,7 +109,7 @@ package struct TransactionShard: Sendable {
       let since = servingEpoch == nil ? time.now : entry.endingSince
       let deadline =
         request.isShared
-        ? since + TransactionConfiguration.sharedPatience : time.now + TransactionConfiguration.patience
+        ? since + TransactionConfiguration.sharedConnectionTimeout : time.now + TransactionConfiguration.requestTimeout
       entry.queue.append(.init(token: token, request: request, deadline: deadline))
     }
     serve(&entry, request.id, at: time, into: &effects)
@@ -135,7 +135,7 @@ package struct TransactionShard: Sendable {
     var responses: [(token: UInt64, response: TransactionResponse, deadline: Instant)] = []
     while record?.state.isEnding != true, let next = entry.queue.first {
       guard let response = decide(next.request, &record, at: time) else { break }
-      responses.append((next.token, response, time.now + TransactionConfiguration.patience))
+      responses.append((next.token, response, time.now + TransactionConfiguration.requestTimeout))
       entry.queue.removeFirst()
     }
     if entry.queue.isEmpty { entry.queue = [] }

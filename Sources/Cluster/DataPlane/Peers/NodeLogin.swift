@@ -34,7 +34,7 @@ package final class NodeLogin {
 
   func noteRefusal() { tokens?.noteRefusal() }
 
-  func begin() throws(LoginTrouble) -> Exchange {
+  func begin() throws(AuthenticationError) -> Exchange {
     let password = try tokens?.token().text ?? password
     return Exchange(
       client: SaslClient(mechanism, user: user ?? "", password: password, extensions: extensions, using: &secrets))

@@ -14,7 +14,7 @@ final class AccessCopier {
   /// When the last round began that found nothing to change.
   private(set) var completeAt: Instant?
   /// Sentences for the `MirrorStatus`.
-  private(set) var troubles: [String] = []
+  private(set) var problems: [String] = []
   private(set) var notes: [String] = []
   private(set) var wait: String?
   private let data: DataLoop
@@ -111,7 +111,7 @@ final class AccessCopier {
       wait = "the source's brokers have not yet told the same rights and users"
       return
     }
-    orders.troubles = []
+    orders.problems = []
     notes = []
     if answer.refusal == .denied {
       orders.complain("the mirror's login needs Describe on the source's cluster, to find its groups and rights")
@@ -123,12 +123,12 @@ final class AccessCopier {
     countdown.then { [weak self] in
       guard let self else { return }
       self.isBusy = false
-      self.troubles = self.orders.troubles
+      self.problems = self.orders.problems
       self.wait = !hasRights ? "rights are being copied" : !hasUsers ? "outdated passwords are being removed" : nil
       if self.wait == nil {
         self.completeAt = began
         if definition.rights.count + definition.users.count > 1000 { self.nextRound = began + .seconds(5) }
-      } else if self.troubles.isEmpty {
+      } else if self.problems.isEmpty {
         self.nextRound = self.data.now + .milliseconds(100)
       }
     }

@@ -29,7 +29,7 @@ final class CatalogCopier {
     name = mirror
   }
 
-  var troubles: [String] { conflicts + orders.troubles }
+  var problems: [String] { conflicts + orders.problems }
 
   /// The mirror's definition. Nil after a promotion.
   private var definition: MirrorDefinition? {
@@ -50,7 +50,7 @@ final class CatalogCopier {
       guard let broker = answer.flatMap({ self.link.broker($0.broker, for: .catalog) ?? self.anyBroker }) else {
         return
       }
-      if isDue { self.orders.troubles = [] }
+      if isDue { self.orders.problems = [] }
       self.isBusy = true
       self.orders.begin(round)
       self.describe(names, at: broker) { [weak self] described in

@@ -22,12 +22,12 @@ final class CopiedPartition {
   /// The timestamp of the first batch, if this leader has copied it into an empty log.
   private var firstTimestamp: Int64?
   private let localEpoch: LeaderEpoch
-  private var loggedTrouble: MirrorReport.Trouble?
+  private var loggedProblem: MirrorReport.Problem?
   /// Where the log ended after each of the last large appends.
   private var largeEnds: [Offset] = []
 
   init(_ partition: HostedPartition, _ mark: MirrorMark, after stop: StoredStop?, at now: Instant) {
-    core = PartitionMirror(after: stop?.end == partition.log.logEndOffset ? stop?.trouble : nil)
+    core = PartitionMirror(after: stop?.end == partition.log.logEndOffset ? stop?.problem : nil)
     lastMarkerAt = now
     self.partition = partition
     self.mark = mark
@@ -118,15 +118,15 @@ final class CopiedPartition {
   }
 
   /// The trouble that was not logged yet.
-  func takeUnloggedTrouble() -> MirrorReport.Trouble? {
-    defer { loggedTrouble = core.trouble }
-    return core.trouble == loggedTrouble ? nil : core.trouble
+  func takeUnloggedProblem() -> MirrorReport.Problem? {
+    defer { loggedProblem = core.problem }
+    return core.problem == loggedProblem ? nil : core.problem
   }
 
   func describe(in row: inout MirrorReport.Partition, at now: Instant) {
     // After a promotion, the high watermark also covers new records.
     if isCurrent { core.committed(upTo: partition.highWatermark) }
-    row.troubleName = core.trouble?.rawValue ?? ""
+    row.problemName = core.problem?.rawValue ?? ""
     row.isVerified = core.isVerified
     row.sourceEnd = core.progress.sourceEnd.rawValue
     row.ownFrom = core.ownFrom.rawValue

@@ -93,7 +93,7 @@ final class GroupSettingsCopier {
       let code = answer.map { ErrorCode(rawValue: $0.errorCode) ?? .unknownServerError } ?? .requestTimedOut
       guard code != .none else { return }
       guard !code.isRetriable else { return round.fail(group, "the controller has not stored its settings yet") }
-      round.trouble =
+      round.problem =
         "the settings of the share group \(printable(group)) cannot be copied: "
         + printable(answer?.errorMessage ?? code.name)
     }

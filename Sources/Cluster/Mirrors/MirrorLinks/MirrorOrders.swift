@@ -8,7 +8,7 @@ final class MirrorOrders {
   /// What was asked for, an error code, and its message.
   typealias Outcome = (String, Int16, String?)
 
-  var troubles: [String] = []
+  var problems: [String] = []
   /// What the next requests rely on.
   private var round = StewardRound()
   /// Whether the controller has refused a request of this round, because it knows something newer.
@@ -64,6 +64,6 @@ final class MirrorOrders {
   }
 
   func complain(_ sentence: String) {
-    if troubles.count < 5, !troubles.contains(sentence) { troubles.append(sentence) }
+    if problems.count < 5, !problems.contains(sentence) { problems.append(sentence) }
   }
 }

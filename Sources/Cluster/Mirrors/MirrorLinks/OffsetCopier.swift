@@ -146,7 +146,7 @@ final class OffsetCopier {
   private func take(_ response: SourceOffsets?, of group: String, _ round: OffsetRound) {
     guard let response else { return round.fail(group, "the source does not answer") }
     if response.errorCode == ErrorCode.groupAuthorizationFailed.rawValue {
-      round.trouble = "the mirror's login needs Describe on the group \(printable(group))"
+      round.problem = "the mirror's login needs Describe on the group \(printable(group))"
     }
     // Groups of other kinds have no such offsets.
     guard response.errorCode != ErrorCode.groupIdNotFound.rawValue else { return }

@@ -26,7 +26,7 @@ final class OffsetRound {
   let countdown = Countdown()
   /// Why it is not complete. See `MirrorStatus` for these three.
   var wait: String?
-  var trouble: String?
+  var problem: String?
   var note: String?
   /// The groups that have offsets in the mirror's partitions.
   var groups: Set<String> = []
@@ -38,7 +38,7 @@ final class OffsetRound {
     self.shards = shards
     self.began = began
     self.metadataOffset = metadataOffset
-    let rows = status.partitions.filter { $0.trouble != .deleted }
+    let rows = status.partitions.filter { $0.problem != .deleted }
     ends = Dictionary(rows.map { ($0.place, $0.isVerified || !state.isCopying ? $0.highWatermark : nil) }) { $1 }
     hasAllEnds = status.partitions.count >= status.partitionCount
   }

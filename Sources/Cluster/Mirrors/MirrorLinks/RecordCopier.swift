@@ -50,10 +50,10 @@ final class RecordCopier {
     if isUrgent || now - lastSearch >= .milliseconds(300) { searchLeaders(at: now) }
     askLeaders()
     for copy in copies {
-      guard let trouble = copy.takeUnloggedTrouble() else { continue }
+      guard let problem = copy.takeUnloggedProblem() else { continue }
       data.log.error(
         "mirror needs an operator",
-        "partition=\(copy.partition.name) reason=\"it \(trouble.explanation)\" "
+        "partition=\(copy.partition.name) reason=\"it \(problem.explanation)\" "
           + "next=\"streamsocial mirror status \(copy.mark.mirror)\"")
     }
   }
@@ -78,7 +78,7 @@ final class RecordCopier {
         let rows = Dictionary(topic.partitions.map { ($0.partitionIndex, $0) }) { $1 }
         for copy in list where copy.isCurrent {
           guard let row = rows[copy.partition.id.partition.rawValue], Self.isSame(topic, as: copy) else {
-            Self.trouble(with: topic, copy).map { copy.core.lose($0, copy.log) }
+            Self.problem(with: topic, copy).map { copy.core.lose($0, copy.log) }
             continue
           }
           let leader = BrokerID(row.leaderId)
@@ -95,8 +95,8 @@ final class RecordCopier {
     topic.topicId.isZero || copy.mark.source.isZero || topic.topicId == copy.mark.source
   }
 
-  private static func trouble(with topic: MetadataResponse.MetadataResponseTopic, _ copy: CopiedPartition)
-    -> MirrorReport.Trouble?
+  private static func problem(with topic: MetadataResponse.MetadataResponseTopic, _ copy: CopiedPartition)
+    -> MirrorReport.Problem?
   {
     // While the leader answers, this is only a broker with old metadata.
     guard !copy.core.isVerified || copy.mark.source.isZero else { return nil }

@@ -139,7 +139,7 @@ final class RunningMirror {
 
   /// Stores which topics may have missed tombstones, because no later leader could find that out.
   private func storeStaleTopics(_ status: MirrorStatus) {
-    let names = Set(status.partitions.filter { $0.trouble == .compacted }.map(\.topic))
+    let names = Set(status.partitions.filter { $0.problem == .compacted }.map(\.topic))
     let ids = Set(names.compactMap { data.cluster.topic(named: $0).map { "\($0.id)" } })
     guard !ids.isSubset(of: definition.stale) else { return }
     orders.store(.stale, ids.union(definition.stale).sorted())
@@ -159,9 +159,9 @@ final class RunningMirror {
     report.partitionCount = Int32(clamping: partitionCount)
     report.contactAge = now.age(of: link.lastContact)
     report.topicsAge = now.age(of: catalog.completeAt)
-    report.troubles =
-      [link.trouble, offsets.last?.trouble].compactMap(\.self) + (isSteward ? catalog.troubles + access.troubles : [])
-    if hasWaitedTooLong { report.troubles += waits }
+    report.problems =
+      [link.problem, offsets.last?.problem].compactMap(\.self) + (isSteward ? catalog.problems + access.problems : [])
+    if hasWaitedTooLong { report.problems += waits }
     report.localGroups = offsets.localGroups.sorted()
     report.allGroupShards = Int32(clamping: data.cluster.topic(named: InternalTopics.offsets)?.partitions.count ?? 0)
     if let round = offsets.lastComplete {
@@ -191,11 +191,11 @@ final class RunningMirror {
     row.abortedTransactions = partition.abortedAtPromotion.map(\.rawValue)
     copy?.describe(in: &row, at: now)
     // After the mirror's end, no leader compares the logs again.
-    if row.trouble == nil, !partition.isMirror, !row.isVerified, let stop {
-      row.troubleName = stop.trouble.rawValue
+    if row.problem == nil, !partition.isMirror, !row.isVerified, let stop {
+      row.problemName = stop.problem.rawValue
     }
-    if row.trouble == nil, definition.stale.contains("\(partition.id.topic)") {
-      row.troubleName = MirrorReport.Trouble.compacted.rawValue
+    if row.problem == nil, definition.stale.contains("\(partition.id.topic)") {
+      row.problemName = MirrorReport.Problem.compacted.rawValue
     }
     // Records that were written after the promotion do not make up for missing ones.
     if !partition.isMirror, row.sourceEnd >= 0, let end = copy?.copiedEnd {

@@ -81,12 +81,14 @@ final class SourceLink {
     }
     // Whoever defines a mirror must not be able to send this machine's files to a server.
     let source = try TokenSource(properties: values, options: values.filter { TokenSource.isPortable(option: $0.key) })
-    guard source.url.pathOfFileURL == nil else { throw LoginTrouble("a mirror cannot take its token from a file") }
+    guard source.url.pathOfFileURL == nil else {
+      throw AuthenticationError("a mirror cannot take its token from a file")
+    }
     return PeerSecurity(transport, try host.login(with: source))
   }
 
   /// Why the link cannot work, apart from silence.
-  var trouble: String? {
+  var problem: String? {
     if let obstacle { return obstacle }
     if hasLostLogin, definition.state.isCopying, !isClosed {
       return "the mirror has no login, because this cluster was restored and a backup has no secrets. Repeat "

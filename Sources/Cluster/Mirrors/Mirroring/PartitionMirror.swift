@@ -67,7 +67,7 @@ package struct PartitionMirror: Sendable {
 
   package private(set) var leader = BrokerID.none
   package private(set) var epoch = LeaderEpoch.none
-  package private(set) var trouble: MirrorReport.Trouble?
+  package private(set) var problem: MirrorReport.Problem?
   package private(set) var progress = MirrorProgress()
   /// The first offset of the records that only a stopped copy has.
   package private(set) var ownFrom = Offset.none
@@ -84,10 +84,10 @@ package struct PartitionMirror: Sendable {
   package var wasComplete = false
 
   /// - Parameter stop: what an earlier leader has found in the same log.
-  package init(after stop: MirrorReport.Trouble? = nil) { needsProof = stop == .diverged || stop == .deleted }
+  package init(after stop: MirrorReport.Problem? = nil) { needsProof = stop == .diverged || stop == .deleted }
 
   package var isVerified: Bool { phase == .copying }
-  package var isSearching: Bool { phase == .searching && trouble == nil }
+  package var isSearching: Bool { phase == .searching && problem == nil }
 
   /// What to ask the source next.
   ///
@@ -134,12 +134,12 @@ package struct PartitionMirror: Sendable {
   }
 
   /// The source has no leader for this partition that the mirror may ask.
-  package mutating func lose(_ reason: MirrorReport.Trouble? = nil, _ log: some MirroredLog) {
+  package mutating func lose(_ reason: MirrorReport.Problem? = nil, _ log: some MirroredLog) {
     leader = .none
     phase = .searching
     guard let reason else { return }
     if reason == .deleted { needsProof = true }
-    trouble = reason
+    problem = reason
     ownFrom = reason == .replaced ? log.start : .none
     resumeAt = .none
   }
@@ -248,14 +248,14 @@ package struct PartitionMirror: Sendable {
     needsProof = false
     ownFrom = .none
     resumeAt = .none
-    if trouble != .compacted { trouble = nil }
+    if problem != .compacted { problem = nil }
   }
 
   package mutating func stop(
-    _ reason: MirrorReport.Trouble, own: Offset = .none, resume: Offset = .none, at now: Instant
+    _ reason: MirrorReport.Problem, own: Offset = .none, resume: Offset = .none, at now: Instant
   ) {
     phase = .stopped(until: now + .seconds(5))
-    trouble = reason
+    problem = reason
     ownFrom = own
     resumeAt = resume
     if reason == .diverged { needsProof = true }
@@ -288,6 +288,6 @@ package struct PartitionMirror: Sendable {
 
   /// The source has compacted records before they were copied. It keeps a tombstone only for `retention`.
   package mutating func foundGap(behindFor behind: TimeSpan, retention: TimeSpan) {
-    if behind > retention { trouble = .compacted }
+    if behind > retention { problem = .compacted }
   }
 }

@@ -5,14 +5,14 @@ import Wire
 /// again, because the source is gone, or has deleted the records that differ.
 package struct StoredStop: Equatable, Sendable, CustomStringConvertible {
   package let partition: TopicIDPartition
-  package let trouble: MirrorReport.Trouble
+  package let problem: MirrorReport.Problem
   /// The log's end at that time. A log that ends elsewhere was mended since.
   package let end: Offset
 
   /// The most stops that fit into one setting.
   private static let most = 500
 
-  package var description: String { "\(partition.topic):\(partition.partition):\(trouble.rawValue):\(end)" }
+  package var description: String { "\(partition.topic):\(partition.partition):\(problem.rawValue):\(end)" }
 
   /// The list to store next. A partition keeps its entry until its leader knows better.
   ///
@@ -27,8 +27,8 @@ package struct StoredStop: Equatable, Sendable, CustomStringConvertible {
       let id = TopicIDPartition(topic, row.place.partition)
       if row.isVerified {
         stops[id] = nil
-      } else if let trouble = row.trouble, trouble != .compacted, trouble != .denied || stops[id] == nil {
-        stops[id] = StoredStop(partition: id, trouble: trouble, end: Offset(row.logEnd))
+      } else if let problem = row.problem, problem != .compacted, problem != .denied || stops[id] == nil {
+        stops[id] = StoredStop(partition: id, problem: problem, end: Offset(row.logEnd))
       }
     }
     return Array(stops.values.map(\.description).sorted().prefix(most))
@@ -39,10 +39,10 @@ package struct StoredStop: Equatable, Sendable, CustomStringConvertible {
     for text in stored {
       let words = text.split(separator: ":").map(String.init)
       guard words.count == 4, let topic = TopicID(words[0]), let index = Int32(words[1]),
-        let trouble = MirrorReport.Trouble(rawValue: words[2]), let end = Int64(words[3])
+        let problem = MirrorReport.Problem(rawValue: words[2]), let end = Int64(words[3])
       else { continue }
       let id = TopicIDPartition(topic, PartitionID(index))
-      stops[id] = StoredStop(partition: id, trouble: trouble, end: Offset(end))
+      stops[id] = StoredStop(partition: id, problem: problem, end: Offset(end))
     }
     return stops
   }

@@ -7,7 +7,7 @@ import Primitives
 package struct Manifest: Equatable, Sendable {
   /// The history has changed from `offset` on, so the transactions that were open there may end in another way. The
   /// indexes of the pieces below `revisedFrom` may still have their old ends.
-  package struct Cut: Equatable, Sendable {
+  package struct Truncation: Equatable, Sendable {
     let offset: Offset
     var revisedFrom: Offset
   }
@@ -29,7 +29,7 @@ package struct Manifest: Equatable, Sendable {
   package var setAside: [Piece] = []
   package private(set) var setAsideAt: Int64 = 0
   /// Nil once all indexes are right.
-  package internal(set) var unrevisedCut: Cut?
+  package internal(set) var unrevisedTruncation: Truncation?
   var provenance = Provenance()
 
   package init(_ id: TopicIDPartition, start: Offset) {
@@ -97,15 +97,15 @@ package struct Manifest: Equatable, Sendable {
       end = start
       epochs.removeAll()
       provenance.authors = []
-      unrevisedCut = nil
+      unrevisedTruncation = nil
       return
     }
     pieces[last].end = min(offset, pieces[last].end)
     end = offset
     epochs.truncate(to: offset)
     provenance.authors.removeAll { $0.from >= offset }
-    unrevisedCut = Cut(offset: offset, revisedFrom: offset)
-    if flaw("pieces keep the aborts from before a cut") { unrevisedCut = nil }
+    unrevisedTruncation = Truncation(offset: offset, revisedFrom: offset)
+    if flaw("pieces keep the aborts from before a cut") { unrevisedTruncation = nil }
   }
 
   /// Lets the next leader set the pieces aside that this manifest does not name, instead of deleting them.
@@ -157,7 +157,7 @@ package struct Manifest: Equatable, Sendable {
       out.add(entry.startOffset)
     }
     for list in [pieces, setAside] { out.add(list) { $1.write(to: &$0) } }
-    out.add(unrevisedCut.map { [$0] } ?? []) { out, cut in
+    out.add(unrevisedTruncation.map { [$0] } ?? []) { out, cut in
       out.add(cut.offset)
       out.add(cut.revisedFrom)
     }
@@ -178,7 +178,7 @@ package struct Manifest: Equatable, Sendable {
     provenance = Provenance(numbers: entries.filter { $0.epoch == .none }.map(\.startOffset.rawValue))
     pieces = fields.list { Piece(&$0) }
     setAside = fields.list { Piece(&$0) }
-    unrevisedCut = fields.list { Cut(offset: $0.offset(), revisedFrom: $0.offset()) }.first
+    unrevisedTruncation = fields.list { Truncation(offset: $0.offset(), revisedFrom: $0.offset()) }.first
     try fields.finish(self.id == id && start <= end && isOrdered && pieces.allSatisfy { $0.base <= $0.end })
   }
 }

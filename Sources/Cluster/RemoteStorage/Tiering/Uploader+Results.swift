@@ -76,7 +76,7 @@ extension Uploader {
       next.sign(log.stamp, epoch: epoch, from: next.end)
     }
     next.end = piece.end
-    next.unrevisedCut = nil
+    next.unrevisedTruncation = nil
     next.epochs = log.epochs
     next.epochs.truncate(to: next.end)
     next.pieces.removeFirst(next.place(of: next.start))
@@ -93,7 +93,7 @@ extension Uploader {
 
   package func revised(_ old: Piece, as new: Piece, reachesBack: Bool, _ log: Log) -> Manifest? {
     var next = rewritten(old, as: new, log)
-    if reachesBack { next?.unrevisedCut?.revisedFrom = old.base } else { next?.unrevisedCut = nil }
+    if reachesBack { next?.unrevisedTruncation?.revisedFrom = old.base } else { next?.unrevisedTruncation = nil }
     return next
   }
 

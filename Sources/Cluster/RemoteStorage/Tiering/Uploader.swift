@@ -198,12 +198,14 @@ package struct Uploader: Sendable {
 
   /// The step that corrects the indexes before a cut.
   private func revision(_ manifest: Manifest, _ log: Log) -> Step? {
-    guard let cut = manifest.unrevisedCut, log.cleanedUpTo == nil, log.stableEnd >= cut.offset else { return nil }
+    guard let cut = manifest.unrevisedTruncation, log.cleanedUpTo == nil, log.stableEnd >= cut.offset else {
+      return nil
+    }
     if let piece = manifest.pieces.last(where: { $0.base < cut.revisedFrom }), !lost.contains(piece) {
       return .revise(piece, cutAt: cut.offset)
     }
     var next = successor(of: manifest, log)
-    next.unrevisedCut = nil
+    next.unrevisedTruncation = nil
     return .publish(next)
   }
 

@@ -6,7 +6,7 @@ import Machine
 /// Errors quote neither the command nor what it prints, because both may have secrets.
 struct CredentialProcess: Hashable {
   var command: String
-  var patience = Duration.seconds(30)
+  var timeout = Duration.seconds(30)
 
   private static let largestOutput = 64 << 10
 
@@ -52,7 +52,7 @@ struct CredentialProcess: Hashable {
   }
 
   private func collect(from input: Int32, untilEndOf process: pid_t) throws(ObjectFailure) -> [UInt8] {
-    let deadline = ContinuousClock.now + patience
+    let deadline = ContinuousClock.now + timeout
     var output: [UInt8] = []
     var chunk = [UInt8](repeating: 0, count: Self.largestOutput)
     var status: Int32 = 0
@@ -69,7 +69,7 @@ struct CredentialProcess: Hashable {
     }
     kill(-process, SIGKILL)
     waitpid(process, &status, 0)
-    throw Self.failure(output.count > Self.largestOutput ? "prints too much" : "does not end within \(patience)")
+    throw Self.failure(output.count > Self.largestOutput ? "prints too much" : "does not end within \(timeout)")
   }
 
   private static func failure(_ what: String) -> ObjectFailure {

@@ -29,8 +29,8 @@ package struct JoiningNode {
   package var hasJoined: Bool { LocalFiles.exists(settingsFile) }
 
   /// Returns the node's id, and the cluster as it was before. The id is reserved only when nothing else can be missing.
-  package func prepare(patience: Duration) async throws -> (id: Int32, before: ClusterReport) {
-    let admin = NodeAdmin(servers: servers, patience: patience)
+  package func prepare(timeout: Duration) async throws -> (id: Int32, before: ClusterReport) {
+    let admin = NodeAdmin(servers: servers, timeout: timeout)
     let report = try await admin.report()
     let files = try await admin.filesOfBrokers(also: JoinedSettings.needed)
     var settings = JoinedSettings(model: files[0].settings)
@@ -105,7 +105,7 @@ package struct JoiningNode {
   /// Writes the present controllers into the settings of a node that has joined before, so that it finds them even with
   /// an empty disk. Does nothing if the cluster does not answer, because it may be waiting for this node.
   package func refreshControllers() async {
-    let (admin, name) = (NodeAdmin(servers: servers, patience: .seconds(2)), "controller.quorum.bootstrap.servers")
+    let (admin, name) = (NodeAdmin(servers: servers, timeout: .seconds(2)), "controller.quorum.bootstrap.servers")
     guard let text = LocalFiles.read(settingsFile), let addresses = try? await admin.report().controllerAddresses,
       let state = try? await admin.call({ broker throws(BrokerError) in try await broker.clusterState(ofTopics: []) }),
       let own = try? ClusterSecurity.setting("cluster.id", in: settingsFile), own == state.clusterID,

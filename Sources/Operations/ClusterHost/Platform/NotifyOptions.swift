@@ -18,7 +18,7 @@ public enum NotifyOptions {
 
   package static func followSecrets(_ arguments: Arguments) throws(UsageError) -> RenewedSecret<[[UInt8]]> {
     try SecretFile.follow(secret, arguments, service: "gateway") { bytes in
-      guard let secrets = secrets(in: bytes) else { throw SecretTrouble(rule) }
+      guard let secrets = secrets(in: bytes) else { throw SecretError(rule) }
       return secrets
     }
   }

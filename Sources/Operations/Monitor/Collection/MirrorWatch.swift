@@ -23,7 +23,7 @@ enum MirrorWatch {
     observation.power = responses.compactMapValues(\.power)
     let shares = responses.compactMapValues(\.shares)
     observation.shares = !asked.isEmpty && shares.count == asked.count ? shares : nil
-    observation.loginTroubles = responses.compactMapValues(\.loginTrouble)
+    observation.loginTroubles = responses.compactMapValues(\.authenticationError)
     observation.storage = responses.compactMapValues(\.storage)
     return observation
   }

@@ -4,7 +4,7 @@ import Wire
 /// Racks, moves, and nodes that are only controllers.
 extension ClusterHealth {
   /// After an election, a voter needs a moment for its first fetch. Milliseconds.
-  private static let controllerPatience: Int64 = 2_000
+  private static let controllerTimeout: Int64 = 2_000
   /// A longer list of bootstrap servers is shortened in commands.
   private static let serversMax = 5
 
@@ -41,7 +41,7 @@ extension ClusterHealth {
         view.isLive = true
       } else {
         view.isLive =
-          member?.lastFetchAt == nil && controllersSeenAt[id].map { at - $0 <= Self.controllerPatience } == true
+          member?.lastFetchAt == nil && controllersSeenAt[id].map { at - $0 <= Self.controllerTimeout } == true
       }
       return view
     }

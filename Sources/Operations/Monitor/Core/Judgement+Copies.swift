@@ -6,7 +6,7 @@ extension Judgement {
 
   /// Only a warning, because everything works again.
   private static func powerCut(_ facts: Facts) -> [Finding] {
-    guard let cut = PowerView.Cut(facts.observation) else { return [] }
+    guard let cut = PowerView.Outage(facts.observation) else { return [] }
     return [Finding(code: "power-cut", subject: "", severity: .warning, text: cut.text, word: .healthy)]
   }
 

@@ -46,6 +46,6 @@ extension MirrorView {
     self.init(
       name: status.name, source: status.servers, state: status.word.rawValue, topics: status.topicCount,
       groups: status.groupCount, lagMilliseconds: status.lag, completeUntil: status.completeUntil,
-      missingRecords: status.missingRecords, troubles: status.troubles)
+      missingRecords: status.missingRecords, troubles: status.problems)
   }
 }

@@ -4,7 +4,7 @@ import Redundancy
 /// What a power cut would do to the cluster's records, and what the last one may have done.
 public struct PowerView: Codable, Sendable, Equatable {
   /// A power cut that no replica of some partitions has survived with its page cache.
-  public struct Cut: Codable, Sendable, Equatable {
+  public struct Outage: Codable, Sendable, Equatable {
     /// When the brokers started again.
     public var at: Int64
     /// The topics that did not sync, and so may have lost acknowledged records.
@@ -16,7 +16,7 @@ public struct PowerView: Codable, Sendable, Equatable {
   /// The topics that acknowledge records before they are on disk. Absent if unknown.
   public var unsyncedTopics: [String]?
   /// Absent if no broker reports one. Apache Kafka never does.
-  public var cut: Cut?
+  public var cut: Outage?
   /// The machine, the syncs, and what to do about a cut, in words. Empty if there is nothing to say.
   public var sentence = ""
 }
@@ -41,10 +41,10 @@ extension PowerView {
       isOneMachine = true
     }
     unsyncedTopics = Self.unsyncedTopics(observation)
-    cut = Cut(observation)
+    cut = Outage(observation)
     let machine = isOneMachine == true ? "All copies are on one machine." : nil
     let hasTopics = observation.metadata?.topics.isEmpty == false
-    sentence = [machine, hasTopics ? risk(observation.syncRules) : nil, cut == nil ? nil : Cut.advice].compactMap(
+    sentence = [machine, hasTopics ? risk(observation.syncRules) : nil, cut == nil ? nil : Outage.advice].compactMap(
       \.self
     ).joined(
       separator: " ")
@@ -74,7 +74,7 @@ extension PowerView {
   }
 }
 
-extension PowerView.Cut {
+extension PowerView.Outage {
   init?(_ observation: ClusterObservation) {
     let harmed = observation.power.values.filter { !$0.harmedTopics.isEmpty }
     guard let at = harmed.map(\.cutAt).max() else { return nil }

@@ -45,7 +45,7 @@ public struct ShareView: Codable, Sendable, Equatable {
     recentlyDropped = recentlyDropped.adding(clamping: report.recentlyDropped)
     recentlyLost = recentlyLost.adding(clamping: report.recentlyLost)
     waitingLetters = waitingLetters.adding(clamping: report.waitingLetters)
-    letterTrouble = letterTrouble ?? report.letterTrouble
+    letterTrouble = letterTrouble ?? report.deadLetterError
     waitsForBucket = waitsForBucket || report.waitsForBucket
     fullWindows += report.fullWindows.map { window in
       FullWindow(

@@ -5,7 +5,7 @@ import WebClient
 struct GatewayReport: Sendable, Equatable {
   /// A gateway is down if it answers neither request. After a short first one, a monitor that was itself held up gets a
   /// second chance.
-  static let patience: [Duration] = [.seconds(1), .seconds(3)]
+  static let timeouts: [Duration] = [.seconds(1), .seconds(3)]
   private static let textMax = 300
 
   var gateway: PlatformView.Gateway
@@ -17,11 +17,11 @@ struct GatewayReport: Sendable, Equatable {
   /// Nothing listens at its address.
   var wasRefused = false
 
-  /// Blocks the calling thread for the sum of `patience` at most.
+  /// Blocks the calling thread for the sum of `timeout` at most.
   static func ask(_ url: String) -> GatewayReport {
     var report = GatewayReport(down: url, "does not answer")
-    for patience in patience {
-      var request = WebRequest(url: "\(url)/health/ready", patience: patience)
+    for timeout in timeouts {
+      var request = WebRequest(url: "\(url)/health/ready", patience: timeout)
       request.usesProxies = false
       do throws(WebRequest.Failure) {
         let answer = try request.send()
@@ -35,7 +35,7 @@ struct GatewayReport: Sendable, Equatable {
     return report
   }
 
-  init(down url: String?, _ trouble: String) { gateway = .init(url: url, state: .down, trouble: trouble) }
+  init(down url: String?, _ reason: String) { gateway = .init(url: url, state: .down, trouble: reason) }
 
   init(_ url: String, status: Int, body: String) {
     guard let json = try? JSON(parsing: body), let isReady = json["ready"]?.bool else {
@@ -54,8 +54,8 @@ struct GatewayReport: Sendable, Equatable {
         oldestDeletion: json["erasure"]?["oldest_deletion"]?.integer.map { Int64(max(0, $0)) }, isInUse: isInUse)
     }
     if let sender = json["webhook"], let behind = sender["behind_ms"]?.integer {
-      let trouble = sender["trouble"]?.string == nil ? nil : Self.text(sender["trouble"])
-      webhook = .init(state: Self.text(sender["state"]), behindMilliseconds: max(0, behind), trouble: trouble)
+      let reason = sender["trouble"]?.string == nil ? nil : Self.text(sender["trouble"])
+      webhook = .init(state: Self.text(sender["state"]), behindMilliseconds: max(0, behind), trouble: reason)
     }
     if let aside = json["set_aside"], let count = aside["count"]?.integer, let partition = aside["partition"]?.integer,
       let offset = aside["offset"]?.integer, (0..<Int.max).contains(offset)

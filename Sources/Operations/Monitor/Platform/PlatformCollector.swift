@@ -47,7 +47,7 @@ actor PlatformCollector {
 /// Repeats a question that may take longer than a round. While it is open, rounds get the previous answer.
 private actor LatestAnswer<Value: Sendable> {
   /// There is no previous answer for the first round, so it waits this long.
-  private static var firstPatience: Duration { GatewayReport.patience.reduce(.seconds(1), +) }
+  private static var firstTimeout: Duration { GatewayReport.timeouts.reduce(.seconds(1), +) }
 
   private var latest: Value?
   private var isOpen = false
@@ -55,7 +55,7 @@ private actor LatestAnswer<Value: Sendable> {
   func value(by deadline: ContinuousClock.Instant, _ ask: @escaping @Sendable () async -> Value) async -> Value? {
     guard !isOpen else { return latest }
     isOpen = true
-    _ = await race(until: latest == nil ? .now + Self.firstPatience : deadline) { await self.keep(await ask()) }
+    _ = await race(until: latest == nil ? .now + Self.firstTimeout : deadline) { await self.keep(await ask()) }
     return latest
   }
 

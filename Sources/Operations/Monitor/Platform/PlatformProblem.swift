@@ -47,7 +47,7 @@ struct PlatformProblem: Equatable {
     let anotherWrites = all.contains { $0.state == .ready }
     let users = anotherWrites ? "some users" : "users"
     let word: Verdict.Word = anotherWrites ? .degraded : .unavailable
-    let trouble = gateway.trouble ?? "no reason is known"
+    let reason = gateway.trouble ?? "no reason is known"
     switch gateway.state {
     case .ready: return nil
     case .starting:
@@ -63,12 +63,12 @@ struct PlatformProblem: Equatable {
         reason: "tries the gateway's login; correct that file, and the gateway reads it again")
       return PlatformProblem(
         kind: .writesFailing, subject: subject, severity: .critical, word: word,
-        text: "\(users) cannot post through \(name): \(trouble)", headline: Judgement.sentence("\(users) cannot post"),
-        next: trouble.hasPrefix("cannot log in") ? login : partitions)
+        text: "\(users) cannot post through \(name): \(reason)", headline: Judgement.sentence("\(users) cannot post"),
+        next: reason.hasPrefix("cannot log in") ? login : partitions)
     case .down:
       return PlatformProblem(
         kind: .gatewayDown, subject: subject, severity: .critical, word: word,
-        text: "\(users) cannot post or read: \(name) \(trouble)",
+        text: "\(users) cannot post or read: \(name) \(reason)",
         headline: Judgement.sentence("\(users) cannot post or read"), next: repair(gateway, commands, servers))
     }
   }

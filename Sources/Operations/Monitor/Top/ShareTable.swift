@@ -7,7 +7,7 @@ extension GrowthTable {
   /// The groups with trouble come first, and then those with the most lag. Nil if there are none.
   static func shareGroups(_ model: ClusterModel, most: Int) -> GrowthTable? {
     let groups = model.groups.filter(\.isShareGroup).sorted { a, b in
-      guard a.hasTrouble == b.hasTrouble else { return a.hasTrouble }
+      guard a.hasProblem == b.hasProblem else { return a.hasProblem }
       return (a.lag ?? -1, b.name) > (b.lag ?? -1, a.name)
     }
     guard !groups.isEmpty else { return nil }
@@ -26,7 +26,7 @@ extension GrowthTable {
       ]
       let since = share?.countedSince.map(minute) ?? "?"
       let cells = [group.name] + numbers.map(cell) + [since, obstacle(share)]
-      return (Array(cells.prefix(headings.count)), group.hasTrouble ? .red : nil)
+      return (Array(cells.prefix(headings.count)), group.hasProblem ? .red : nil)
     }
     if groups.count > most {
       rows.append((["and \(groups.count - most) more"] + headings.dropFirst().map { _ in "" }, nil))
@@ -50,7 +50,7 @@ extension GrowthTable {
 }
 
 extension GroupView {
-  fileprivate var hasTrouble: Bool {
+  fileprivate var hasProblem: Bool {
     if let overtaken, overtaken > 0 { return true }
     guard let share else { return false }
     return share.recentlyDropped > 0 || share.recentlyLost > 0 || share.letterTrouble != nil || share.waitsForBucket

@@ -81,7 +81,7 @@ public struct StatusReport: Sendable {
     if let moves = model.moves, moves.isUnderWay {
       lines += ["", moves.sentence] + (GrowthTable.moves(moves).map { [$0.text] } ?? [])
     }
-    let ailing = troubledTopics()
+    let ailing = unhealthyTopics()
     if !ailing.rows.isEmpty {
       // With too many topics, the verdict would scroll off the screen.
       lines += ["", ailing.rendered(first: Self.shownTopics)]
@@ -116,7 +116,7 @@ public struct StatusReport: Sendable {
   }
 
   /// Topics with missing leaders or replicas. Internal topics come last.
-  private func troubledTopics() -> Table {
+  private func unhealthyTopics() -> Table {
     var table = Table(["TOPIC", ">PARTITIONS", ">WITHOUT LEADER", ">NOT IN SYNC", "MISSING ON BROKER"])
     let isOwn = { (topic: TopicDescription) in topic.name.hasPrefix("__") || topic.name.hasPrefix("streamsocial-") }
     for topic in settledTopics.filter({ !isOwn($0) }) + settledTopics.filter(isOwn) {

@@ -6,7 +6,7 @@ import Wire
 /// The records that a rejoining cluster has and its source lacks, and how it gives them up.
 struct Divergence {
   private(set) var ranges: [TopicPartition: Range<Int64>] = [:]
-  private var cuts: [TopicPartition: MirrorMark.Cut] = [:]
+  private var cuts: [TopicPartition: MirrorMark.Truncation] = [:]
   /// Topics whose logs cannot be cut, because their replicas could not tell the two histories apart.
   private var uncuttable: Set<String> = []
 
@@ -33,7 +33,7 @@ struct Divergence {
     if row.resumeAt < 0 || first < row.resumeAt { uncuttable.insert(row.topic) }
     let offset = Offset(row.resumeAt)
     cuts[row.place] =
-      row.trouble == .overtaken ? .restart(at: offset) : .tail(from: offset, lastEpoch: LeaderEpoch(row.lastEpoch))
+      row.problem == .overtaken ? .restart(at: offset) : .tail(from: offset, lastEpoch: LeaderEpoch(row.lastEpoch))
   }
 
   /// The topics that must be deleted whole, sorted. That includes compacted ones, in which the cleaner may have removed
@@ -80,5 +80,5 @@ struct Divergence {
 
 extension MirrorReport.Partition {
   /// Whether it has a trouble that a rejoin mends.
-  package var needsRejoin: Bool { [.diverged, .overtaken, .replaced, .compacted].contains(trouble) }
+  package var needsRejoin: Bool { [.diverged, .overtaken, .replaced, .compacted].contains(problem) }
 }

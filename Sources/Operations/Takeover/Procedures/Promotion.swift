@@ -18,7 +18,7 @@ package struct Promotion: Procedure {
   package struct Outcome {
     package var status: MirrorStatus
     /// Sentences about what `status.completeUntil` does not hold for.
-    package var troubles: [String]
+    package var problems: [String]
     package var partialTransactions: [PartialTransaction]
     /// Topics that the copied rights name, but that are not here.
     package var absentTopics: [String]
@@ -29,7 +29,7 @@ package struct Promotion: Procedure {
 
   private enum Phase {
     case beginning, planning
-    case promoting(since: Int64, troubles: [String])
+    case promoting(since: Int64, problems: [String])
   }
 
   package let definition: MirrorDefinition
@@ -51,16 +51,16 @@ package struct Promotion: Procedure {
       phase = .planning
       return [.look(.here, [.statuses, .rights, .marks])]
     case .planning: return promote(here, at: now)
-    case .promoting(let since, let troubles):
+    case .promoting(let since, let problems):
       let status = here.status(of: definition.name)
       if let effects = Self.waitForLeaders(status, since: since, at: now) { return effects }
-      outcome = status.map { conclude($0, here, earlier: troubles) }
+      outcome = status.map { conclude($0, here, earlier: problems) }
       return []
     }
   }
 
   private mutating func promote(_ here: ClusterFacts, at now: Int64) -> [ProcedureEffect] {
-    phase = .promoting(since: now, troubles: here.status(of: definition.name)?.troubles ?? [])
+    phase = .promoting(since: now, problems: here.status(of: definition.name)?.problems ?? [])
     // An unfinished rejoin has made these read-only. After the mirror's end, a fence is that of a later switch.
     let fenced = definition.state.isCopying ? here.topics(.fenced, of: definition.name) : []
     return [
@@ -91,10 +91,10 @@ package struct Promotion: Procedure {
     }
     let named = (here.rights.all ?? []).map(\.pattern).filter { $0.type == .topic && $0.patternType == .literal }
     let absent = Set(named.map(\.name)).filter { $0 != "*" && definition.copies(topic: $0) && here.topics[$0] == nil }
-    var troubles = Set(earlier + status.troublesAtPromotion).sorted()
-    if flaw("a promotion forgets the troubles") { troubles = [] }
+    var problems = Set(earlier + status.problemsAtPromotion).sorted()
+    if flaw("a promotion forgets the troubles") { problems = [] }
     return Outcome(
-      status: status, troubles: troubles,
+      status: status, problems: problems,
       partialTransactions: partial.values.sorted { $0.producer < $1.producer }, absentTopics: absent.sorted())
   }
 }

@@ -45,7 +45,7 @@ package struct Rejoin: Procedure {
   private let discards: Bool
   private let depth: ComparisonDepth
   private var phase = Phase.enrolling
-  private var patience: Patience
+  private var deadline: Deadline
   private var usersBefore: Set<String> = []
   /// Topics that begin to follow, and those that share only their name with one of the source's.
   private var joining: [String] = []
@@ -56,12 +56,12 @@ package struct Rejoin: Procedure {
 
   package init(
     _ definition: MirrorDefinition, discards: Bool, keepsDeleted: Bool = false, depth: ComparisonDepth,
-    patienceMilliseconds: Int64
+    timeoutMilliseconds: Int64
   ) {
     enrolment = Enrolment(definition, rejoins: true, keepsDeleted: keepsDeleted)
     self.discards = discards
     self.depth = depth
-    patience = Patience(milliseconds: patienceMilliseconds)
+    deadline = Deadline(milliseconds: timeoutMilliseconds)
   }
 
   package var definition: MirrorDefinition { enrolment.definition }
@@ -112,7 +112,7 @@ package struct Rejoin: Procedure {
     }
     usersBefore = here.users ?? []
     phase = .fencing
-    patience.renew(at: now)
+    deadline.renew(at: now)
     return [.look(.here, [.agreedMarks])]
   }
 
@@ -130,7 +130,7 @@ package struct Rejoin: Procedure {
     }
     guard marks.isEmpty else {
       return [
-        .change(.here, .marks(marks)), try patience.wait("a broker still takes writes", at: now),
+        .change(.here, .marks(marks)), try deadline.wait("a broker still takes writes", at: now),
         .look(.here, [.agreedMarks]),
       ]
     }
@@ -153,18 +153,18 @@ package struct Rejoin: Procedure {
     if let first = left.first {
       let ongoing = left.filter { $0.state.transactionState == "Ongoing" }
       outcome.fencedProducers = Set(outcome.fencedProducers + ongoing.map(\.state.transactionalId)).sorted()
-      let wait = try patience.wait("the transaction “\(first.state.transactionalId)” has not ended", at: now)
+      let wait = try deadline.wait("the transaction “\(first.state.transactionalId)” has not ended", at: now)
       return ongoing.map { ProcedureEffect.change(.here, .abort($0)) } + [wait, again]
     }
     // No new record may arrive while somebody can read it with a withdrawn right. Brokers of release 0.3 do not say
     // when that is over.
-    if audit.status?.reportsRights != false, audit.status?.rightsCopiedAt ?? -1 < patience.since {
+    if audit.status?.reportsRights != false, audit.status?.rightsCopiedAt ?? -1 < deadline.since {
       let reason = "this cluster's brokers have not taken over the source's ACLs and users yet"
-      return [try patience.wait(reason, at: now, next: (.here, ["mirror", "status", definition.name])), again]
+      return [try deadline.wait(reason, at: now, next: (.here, ["mirror", "status", definition.name])), again]
     }
     enrolment.withholdsRights = audit.status?.reportsRights != false
     phase = .settling
-    patience.renew(at: now)
+    deadline.renew(at: now)
     let marks: [(topic: String, mark: MirrorMark?)] = joining.compactMap { name in
       guard let ours = audit.here.topics[name], let theirs = audit.source.topics[name],
         audit.here.marks[name]?.role != .following
@@ -190,10 +190,10 @@ package struct Rejoin: Procedure {
       let isReplaced = original != nil && !audit.areRelated(place.topic)
       if isReplaced || row.logEnd > audit.source.ends[place] ?? .max, !row.needsRejoin { return true }
       // Only committed records can be read.
-      return row.trouble == nil ? !row.isVerified : row.highWatermark < row.logEnd
+      return row.problem == nil ? !row.isVerified : row.highWatermark < row.logEnd
     }
     if let unsettled {
-      return [try patience.wait("\(unsettled) is being compared with the source", at: now)] + Self.logs
+      return [try deadline.wait("\(unsettled) is being compared with the source", at: now)] + Self.logs
     }
     phase = .comparing
     settled = audit.survey
@@ -228,7 +228,7 @@ package struct Rejoin: Procedure {
     outcome.runningGroups = running.map(\.id)
     invariant(survey.saved == divergence.ranges, "a rejoin gives up other records than it has saved")
     phase = .discarding
-    patience.renew(at: now)
+    deadline.renew(at: now)
     return divergence.changes(in: survey).map { ProcedureEffect.change(.here, $0) } + [.look(.here, [.statuses])]
   }
 
@@ -239,15 +239,15 @@ package struct Rejoin: Procedure {
       audit.here.topics[name].map { $0.topicId != settled.here.topics[name]?.topicId } ?? false
     }
     let reason: String
-    if !isRenewed || status?.topicsCopiedAt ?? -1 < patience.since {
-      reason = status?.troubles.first ?? "topics are being created"
-    } else if let row = rows.first(where: { $0.needsRejoin || $0.trouble == nil && !$0.isVerified }) {
-      reason = "\(row.place) \(row.trouble?.explanation ?? "is being compared with the source")"
+    if !isRenewed || status?.topicsCopiedAt ?? -1 < deadline.since {
+      reason = status?.problems.first ?? "topics are being created"
+    } else if let row = rows.first(where: { $0.needsRejoin || $0.problem == nil && !$0.isVerified }) {
+      reason = "\(row.place) \(row.problem?.explanation ?? "is being compared with the source")"
     } else {
       outcome.isFollowing = true
-      outcome.notes += status?.troubles ?? []
+      outcome.notes += status?.problems ?? []
       return []
     }
-    return [try patience.wait(reason, at: now), .look(.here, [.statuses])]
+    return [try deadline.wait(reason, at: now), .look(.here, [.statuses])]
   }
 }

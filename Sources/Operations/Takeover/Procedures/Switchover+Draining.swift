@@ -17,7 +17,7 @@ extension Switchover {
 
   mutating func beginCatchingUp(at now: Int64) -> [ProcedureEffect] {
     phase = .catchingUp(old: nil)
-    patience.renew(at: now)
+    deadline.renew(at: now)
     return [.change(.here, .state(.switching, of: definition.name)), .look(.source, [.groups])] + Self.progress
   }
 
@@ -42,10 +42,10 @@ extension Switchover {
       throw TakeoverError(.refused, "the rejoin of these topics is not complete: \(waiting.listed)", next: rejoin)
     }
     let rows = audit.status?.partitions ?? []
-    if let trouble = audit.status?.troubles.first(where: { !$0.contains(MirrorReport.Trouble.deleted.explanation) }) {
+    if let problem = audit.status?.problems.first(where: { !$0.contains(MirrorReport.Problem.deleted.explanation) }) {
       let status: TakeoverError.Advice = (.here, ["mirror", "status", definition.name])
-      let kind: TakeoverError.Kind = rows.contains { $0.trouble == .denied } ? .denied : .refused
-      throw TakeoverError(kind, trouble, next: rows.contains(where: \.needsRejoin) ? rejoin : status)
+      let kind: TakeoverError.Kind = rows.contains { $0.problem == .denied } ? .denied : .refused
+      throw TakeoverError(kind, problem, next: rows.contains(where: \.needsRejoin) ? rejoin : status)
     }
     let deleted = audit.orphans.filter(audit.topicsReportedDeleted.contains)
     if flaw("a switch brings deleted topics back") { return }
@@ -74,18 +74,18 @@ extension Switchover {
   {
     try checkTopics(audit)
     if let reason = obstacle(inTopicsOf: audit) ?? obstacle(inProgressOf: audit.status) {
-      return [try patience.wait(reason, at: now)] + Self.progress
+      return [try deadline.wait(reason, at: now)] + Self.progress
     }
     // The source will follow this cluster, and then delete what it has before these starts.
     if let place = audit.shorterPartitions.first {
-      return [try patience.wait(audit.lateStart(of: place), at: now)] + Self.progress
+      return [try deadline.wait(audit.lateStart(of: place), at: now)] + Self.progress
     }
     var stillOpen = audit.here.producers.filter { old?.contains($0) != false }
     if flaw("a switch fences behind an old transaction") { stillOpen = [] }
     phase = .catchingUp(old: Set(stillOpen))
     if let producer = stillOpen.first {
       let (reason, advice) = Self.describe(producer.id, in: producer.place, audit)
-      return [try patience.wait(reason, at: now, next: advice), .look(.source, [.transactions])] + Self.progress
+      return [try deadline.wait(reason, at: now, next: advice), .look(.source, [.transactions])] + Self.progress
     }
     phase = .comparing
     return compare(audit, upTo: audit.highWatermarks)
@@ -104,12 +104,12 @@ extension Switchover {
     guard let status, status.state == MirrorState.switching.rawValue else {
       return "the brokers do not know the switch yet"
     }
-    guard status.topicsCopiedAt ?? -1 >= patience.since, status.lag ?? .max < 1000,
+    guard status.topicsCopiedAt ?? -1 >= deadline.since, status.lag ?? .max < 1000,
       status.partitions.count >= status.partitionCount
     else { return "the mirror has not caught up; at least \(status.missingRecords) records to go" }
     // While switching, the copy of offsets waits for transactions, which may never pause before the fence.
-    let isRecent = status.groupsCopiedAt ?? -1 >= patience.since - 5000
-    return isRecent && status.rightsCopiedAt ?? -1 >= patience.since ? nil : status.whyOffsetsOrRightsWait
+    let isRecent = status.groupsCopiedAt ?? -1 >= deadline.since - 5000
+    return isRecent && status.rightsCopiedAt ?? -1 >= deadline.since ? nil : status.whyOffsetsOrRightsWait
   }
 
   private static func describe(_ producer: Int64, in place: TopicPartition, _ audit: Audit) -> (
@@ -126,14 +126,14 @@ extension Switchover {
 
   mutating func beginDraining(at now: Int64) -> [ProcedureEffect] {
     phase = .draining
-    patience.renew(at: now)
+    deadline.renew(at: now)
     return [.look(.source, fence.aspects)]
   }
 
   /// A shorter patience, because a transaction that is stuck behind the fence holds up all writers.
-  private var patienceWithTransactions: Patience {
-    var short = Patience(milliseconds: patience.milliseconds / 6)
-    short.renew(at: patience.since)
+  private var transactionDeadline: Deadline {
+    var short = Deadline(milliseconds: deadline.milliseconds / 6)
+    short.renew(at: deadline.since)
     return short
   }
 
@@ -143,17 +143,17 @@ extension Switchover {
     let looks: [ProcedureEffect] = [.look(.source, fence.aspects + [.ends]), .look(.here, [.marks, .statuses])]
     fenced.formUnion(audit.topics)
     if let change = missingFence(audit) {
-      return [try patience.wait("the source still takes writes", at: now), .change(.source, change)] + looks
+      return [try deadline.wait("the source still takes writes", at: now), .change(.source, change)] + looks
     }
     guard let reason = obstacle(inLogsOf: audit) else {
       phase = .auditing(since: now, ends: audit.source.ends, groups: [])
       return lastLooks
     }
     guard let row = audit.status?.partitions.first(where: { $0.holdsTransaction(at: audit.source.ends) }) else {
-      return [try patience.wait(reason, at: now)] + looks
+      return [try deadline.wait(reason, at: now)] + looks
     }
     let (text, advice) = Self.describe(row.openTransactions[0], in: row.place, audit)
-    return [try patienceWithTransactions.wait(text, at: now, next: advice), .look(.source, [.transactions])] + looks
+    return [try transactionDeadline.wait(text, at: now, next: advice), .look(.source, [.transactions])] + looks
   }
 
   private func missingFence(_ audit: Audit) -> ClusterChange? {
@@ -189,7 +189,7 @@ extension Switchover {
     try checkTopics(audit)
     guard let status = audit.status, audit.source.ends == ends, missingFence(audit) == nil,
       obstacle(inLogsOf: audit) == nil
-    else { return try [patience.wait("the source is still changing", at: now)] + drain(audit, at: now) }
+    else { return try [deadline.wait("the source is still changing", at: now)] + drain(audit, at: now) }
     phase = .auditing(since: since, ends: ends, groups: audit.source.groups ?? [])
     let wait =
       try waitForOffsets(audit, status, since: since, earlier: groups, at: now)
@@ -206,14 +206,14 @@ extension Switchover {
     if flaw("a switch does not wait for the last offsets") { return nil }
     if status.groupsCopiedAt ?? -1 < since {
       guard let group = audit.source.groups?.first(where: \.isUnstable) else {
-        return try patience.wait(status.whyOffsetsOrRightsWait, at: now)
+        return try deadline.wait(status.whyOffsetsOrRightsWait, at: now)
       }
       let reason = "an open transaction has offsets of the group \(group.id)"
-      return try patienceWithTransactions.wait(reason, at: now, next: (.source, ["transactions", "list"]))
+      return try transactionDeadline.wait(reason, at: now, next: (.source, ["transactions", "list"]))
     }
     let others = audit.groupsWithOtherOffsets(after: earlier)
     if others.isEmpty { return nil }
-    return try patience.wait("these groups have other offsets here: \(others.listed)", at: now)
+    return try deadline.wait("these groups have other offsets here: \(others.listed)", at: now)
   }
 
   /// The effect that waits for the last rights. Nil if they are here.
@@ -221,16 +221,16 @@ extension Switchover {
     _ audit: Audit, _ status: MirrorStatus, since: Int64, at now: Int64
   ) throws -> ProcedureEffect? {
     if flaw("a switch does not wait for the last rights") { return nil }
-    if status.rightsCopiedAt ?? -1 < since { return try patience.wait(status.whyOffsetsOrRightsWait, at: now) }
+    if status.rightsCopiedAt ?? -1 < since { return try deadline.wait(status.whyOffsetsOrRightsWait, at: now) }
     guard let missing = audit.rights(onlyAt: .source).first else { return nil }
-    return try patience.wait("this right is not copied yet: \(missing.summary)", at: now)
+    return try deadline.wait("this right is not copied yet: \(missing.summary)", at: now)
   }
 }
 
 extension Audit {
   /// The topics that the source has deleted. The brokers ask for each by its name, so they can tell it from a hidden one.
   fileprivate var topicsReportedDeleted: Set<String> {
-    Set((status?.partitions ?? []).filter { $0.trouble == .deleted }.map(\.topic))
+    Set((status?.partitions ?? []).filter { $0.problem == .deleted }.map(\.topic))
   }
 }
 
@@ -242,5 +242,5 @@ extension MirrorReport.Partition {
 }
 
 extension MirrorStatus {
-  var whyOffsetsOrRightsWait: String { waits.first ?? troubles.first ?? "offsets and ACLs are being copied" }
+  var whyOffsetsOrRightsWait: String { waits.first ?? problems.first ?? "offsets and ACLs are being copied" }
 }

@@ -70,7 +70,7 @@ package struct Switchover: Procedure {
   /// The effects that void an earlier run's late requests. These could put up or lift the fence after this run has
   /// looked at it.
   private var overtaking: [ProcedureEffect] = []
-  var patience: Patience
+  var deadline: Deadline
   /// The topics that this run has made read-only.
   var fenced: Set<String> = []
   /// Where the first comparison has ended.
@@ -79,10 +79,10 @@ package struct Switchover: Procedure {
   var unread: [String] = []
 
   /// - Parameter definition: as it is stored now.
-  package init(_ definition: MirrorDefinition, _ options: Options, patienceMilliseconds: Int64) {
+  package init(_ definition: MirrorDefinition, _ options: Options, timeoutMilliseconds: Int64) {
     self.definition = definition
     self.options = options
-    patience = Patience(milliseconds: patienceMilliseconds)
+    deadline = Deadline(milliseconds: timeoutMilliseconds)
   }
 
   package mutating func handle(_ event: ProcedureEvent, at now: Int64) throws -> [ProcedureEffect] {
@@ -116,7 +116,7 @@ package struct Switchover: Procedure {
       return try compareOffsetsAndRights(audit, since: since, ends: ends, groups: groups, at: now)
     case .promoting(let since):
       if let effects = Promotion.waitForLeaders(audit.status, since: since, at: now) { return effects }
-      outcome.pauseMilliseconds = now - patience.since
+      outcome.pauseMilliseconds = now - deadline.since
       return beginConfirming()
     case .confirming:
       conclude(audit)
@@ -243,7 +243,7 @@ package struct Switchover: Procedure {
   /// Lets the mirror follow again. The controller refuses that after a promotion, so the fence then stays.
   private mutating func beginAborting(cause: TakeoverError?, at now: Int64) -> [ProcedureEffect] {
     phase = .aborting(cause: cause)
-    patience.renew(at: now)
+    deadline.renew(at: now)
     if flaw("an abort does not ask whether the mirror has switched") { return [.look(.source, fence.aspects)] }
     return [.change(.here, .state(.following, of: definition.name))] + overtaking + [.look(.source, fence.aspects)]
   }
@@ -251,7 +251,7 @@ package struct Switchover: Procedure {
   private mutating func liftFence(_ audit: Audit, cause: TakeoverError?, at now: Int64) throws -> [ProcedureEffect] {
     if let change = fence.lifting(from: audit.source, where: audit.here.scope(of: definition)) {
       return [
-        .change(.source, change), try patience.wait("the fence is being lifted", at: now),
+        .change(.source, change), try deadline.wait("the fence is being lifted", at: now),
         .look(.source, fence.aspects),
       ]
     }

@@ -32,13 +32,13 @@ package struct Verification: Procedure {
   package private(set) var outcome = Outcome()
   private let depth: ComparisonDepth
   private var phase = Phase.beginning
-  private var patience: Patience
+  private var deadline: Deadline
 
   /// - Parameter definition: as it is stored now.
-  package init(_ definition: MirrorDefinition, depth: ComparisonDepth, patienceMilliseconds: Int64) {
+  package init(_ definition: MirrorDefinition, depth: ComparisonDepth, timeoutMilliseconds: Int64) {
     self.definition = definition
     self.depth = depth
-    patience = Patience(milliseconds: patienceMilliseconds)
+    deadline = Deadline(milliseconds: timeoutMilliseconds)
   }
 
   package mutating func handle(_ event: ProcedureEvent, at now: Int64) throws -> [ProcedureEffect] {
@@ -50,7 +50,7 @@ package struct Verification: Procedure {
     case .planning:
       try audit.checkSource()
       phase = .catchingUp(groups: [])
-      patience.renew(at: now)
+      deadline.renew(at: now)
       // These ends stay the goal while writers go on.
       let marks: [ClusterFacts.Aspect] = audit.source.statuses == nil ? [] : [.marks]
       return [.look(.source, marks + [.ends, .rights, .hiddenTopics])] + Self.looks
@@ -75,13 +75,13 @@ package struct Verification: Procedure {
     outcome.shorterPartitions = audit.shorterPartitions
     phase = .comparing
     guard definition.state.isCopying else { return compareAfterTakeover(audit) }
-    let troubles = audit.status?.troubles ?? []
+    let problems = audit.status?.problems ?? []
     let gaps = gaps(audit, groups: groups)
-    if let gap = gaps.first, troubles.isEmpty, !patience.isOver(at: now) {
+    if let gap = gaps.first, problems.isEmpty, !deadline.isOver(at: now) {
       phase = .catchingUp(groups: audit.source.groups ?? [])
       return [.wait(gap)] + Self.looks
     }
-    outcome.differences = troubles + gaps
+    outcome.differences = problems + gaps
     let all = (audit.source.groups ?? []) + (audit.here.groups ?? [])
     outcome.runningGroups = Set(all.filter { $0.hasMembers && definition.copies(group: $0.id) }.map(\.id)).sorted()
     outcome.coverage = Coverage(audit, without: outcome.runningGroups)
@@ -105,7 +105,7 @@ package struct Verification: Procedure {
     let others = audit.groupsWithOtherOffsets(after: groups).filter(definition.copies(group:))
     gaps += others.map { "the group \($0) has other offsets here" }
     gaps += audit.rights(onlyAt: .source).map { "this right is missing here: \($0.summary)" }
-    if audit.status?.rightsCopiedAt ?? -1 < patience.since {
+    if audit.status?.rightsCopiedAt ?? -1 < deadline.since {
       gaps += audit.rights(onlyAt: .here).map { "the source lacks this right: \($0.summary)" }
     }
     return gaps

@@ -19,7 +19,7 @@ package protocol Workstation: AnyObject {
 /// Carries out the effects of procedures with requests to the two clusters. It decides nothing.
 package final class ProcedureRunner {
   /// For how long a request is repeated while a cluster changes its leaders.
-  package let patienceMilliseconds: Int64
+  package let timeoutMilliseconds: Int64
   /// Called after each effect. An error from it ends the procedure at once, as if the command were killed.
   package var afterEffect: (ProcedureEffect) throws -> Void = { _ in }
   let workstation: any Workstation
@@ -31,12 +31,12 @@ package final class ProcedureRunner {
   private var changedAt: Int64
 
   package init(
-    here: any ClusterLink, source: any ClusterLink, on workstation: any Workstation, patienceMilliseconds: Int64
+    here: any ClusterLink, source: any ClusterLink, on workstation: any Workstation, timeoutMilliseconds: Int64
   ) {
     self.here = ClusterAccess(here)
     self.source = ClusterAccess(source)
     self.workstation = workstation
-    self.patienceMilliseconds = patienceMilliseconds
+    self.timeoutMilliseconds = timeoutMilliseconds
     changedAt = workstation.now
   }
 
@@ -87,14 +87,14 @@ package final class ProcedureRunner {
   func insist<Value>(_ side: Side, renewsMetadata: Bool = false, _ work: (ClusterAccess) throws -> Value) throws
     -> Value
   {
-    var patience = Patience(milliseconds: patienceMilliseconds)
-    patience.renew(at: workstation.now)
+    var deadline = Deadline(milliseconds: timeoutMilliseconds)
+    deadline.renew(at: workstation.now)
     let cluster = side == .here ? here : source
     let place = side == .source ? "at the source, " : ""
     do {
       return try cluster.insist(about: .allTopics, renewsFirst: renewsMetadata, work) { error in
         let reason = place + error.description
-        _ = try patience.wait(reason, at: workstation.now, next: (side, ["status"]))
+        _ = try deadline.wait(reason, at: workstation.now, next: (side, ["status"]))
         workstation.show(progress: "Waiting: \(reason)")
         pause()
       }

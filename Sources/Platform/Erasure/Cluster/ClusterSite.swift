@@ -11,9 +11,9 @@ package final class ClusterSite: ErasureSite {
     /// The addresses of mirrors that have left no note.
     package var mirrors: [String] = []
     package var ignoredGroups: [String] = []
-    package var bucketPatienceMilliseconds: Int64
+    package var bucketTimeoutMilliseconds: Int64
 
-    package init(bucketPatienceMilliseconds: Int64) { self.bucketPatienceMilliseconds = bucketPatienceMilliseconds }
+    package init(bucketTimeoutMilliseconds: Int64) { self.bucketTimeoutMilliseconds = bucketTimeoutMilliseconds }
   }
 
   /// Whether the logs are read-only. Then only the results can be cleaned.
@@ -200,7 +200,7 @@ package final class ClusterSite: ErasureSite {
         let epochs = metadata.allPartitions.compactMap { metadata[$0]?.leaderEpoch }
         if epochs != leaders.epochs { leaders = (epochs, since: now) }
         if let reports, reports.allSatisfy({ isDone($0, max(0, asked - leaders.since)) }) { return reports }
-        guard asked - began < options.bucketPatienceMilliseconds else {
+        guard asked - began < options.bucketTimeoutMilliseconds else {
           throw ErasureRefusal(
             description: "it is not sure that the bucket \(goal). See why: streamsocial status -b \(holder.servers)")
         }

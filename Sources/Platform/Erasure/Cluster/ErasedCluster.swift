@@ -6,7 +6,7 @@ package struct ErasedCluster {
     case source, mirror
 
     /// For how long a question is repeated.
-    package var patienceMilliseconds: Int64 { self == .source ? 30_000 : 5000 }
+    package var timeoutMilliseconds: Int64 { self == .source ? 30_000 : 5000 }
   }
 
   let servers: String
@@ -25,7 +25,7 @@ package struct ErasedCluster {
   package func ask<Value>(
     about scope: ClusterAccess.Scope = .noTopics, _ question: (ClusterAccess) throws -> Value
   ) throws -> Value {
-    let deadline = host.now + role.patienceMilliseconds
+    let deadline = host.now + role.timeoutMilliseconds
     do {
       return try access.insist(about: scope, question) { error in
         guard host.now < deadline else { throw error }

@@ -6,7 +6,7 @@ import WebTokens
 
 /// Accepts the JWTs that the app already issues. Other threads renew the keys, so no request waits for a provider.
 public final class AppLogin: Sendable {
-  public struct Trouble: Error, CustomStringConvertible {
+  public struct Failure: Error, CustomStringConvertible {
     public var description: String
   }
 
@@ -21,15 +21,17 @@ public final class AppLogin: Sendable {
   /// `keys` are files or addresses. `say` gets messages for the operator.
   public init(
     _ rules: WebTokenRules, keys: [String], secretFiles: [String], say: @escaping @Sendable (String) -> Void
-  ) throws(Trouble) {
+  ) throws(Failure) {
     let sources = keys.map(KeySource.init(fileOrAddress:)) + secretFiles.map(KeySource.secretFile)
     self.rules = rules
     self.say = say
-    supplies = try sources.map { source throws(Trouble) in
+    supplies = try sources.map { source throws(Failure) in
       let supply: RenewedKeys
       // Servers and visitors need no provider, so the gateway starts while that is away.
-      do throws(LoginTrouble) { supply = try RenewedKeys(source, waits: true, renewingEvery: 30, say: say) } catch {
-        throw Trouble(description: "\(source.name): \(error)")
+      do throws(AuthenticationError) {
+        supply = try RenewedKeys(source, waits: true, renewingEvery: 30, say: say)
+      } catch {
+        throw Failure(description: "\(source.name): \(error)")
       }
       if supply.keys.contains(where: \.isWeak) {
         say("\(source.name): a secret for HS256 should have at least 32 bytes. Give your login a longer one")

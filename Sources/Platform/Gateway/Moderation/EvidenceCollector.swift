@@ -19,7 +19,7 @@ final class EvidenceCollector {
     var copies: [Bond.Target: [UInt8]] = [:]
   }
 
-  private static let patienceMilliseconds: Int64 = 2000
+  private static let timeoutMilliseconds: Int64 = 2000
 
   private let loop: EventLoop
   private let isComplete: AskedFacts.Completeness
@@ -40,7 +40,7 @@ final class EvidenceCollector {
     self.loop = loop
     self.isComplete = isComplete
     storedEnds = Array(repeating: 0, count: Int(counts[.userActions]))
-    lookUp = SharedLookUp(loop, patience: .milliseconds(5000)) { targets in
+    lookUp = SharedLookUp(loop, timeout: .milliseconds(5000)) { targets in
       return { try? reader.evidence(about: Set(targets)) }
     }
   }
@@ -73,7 +73,7 @@ final class EvidenceCollector {
       search.copies.merge(found.copies) { earlier, present in present == Evidence.nothing ? earlier : present }
       let current = search.targets.filter { isCurrent(found.progress[$0.user], around: $0.user, for: search) }
       let hasAll = search.targets.allSatisfy { current.contains($0) && search.copies[$0] != nil }
-      guard hasAll || AskedFacts.now - search.began >= Self.patienceMilliseconds else {
+      guard hasAll || AskedFacts.now - search.began >= Self.timeoutMilliseconds else {
         if attempts.isEmpty { timer.start(after: .milliseconds(40)) }
         return attempts.append { [self, search] in run(search, then: done) }
       }

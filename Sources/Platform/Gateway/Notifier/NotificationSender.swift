@@ -51,10 +51,10 @@ final class NotificationSender {
         since = max(since, WallClock.milliseconds - 2000)
         report.state = .standby
         report.waitingSince = nil
-        report.trouble = nil
+        report.failure = nil
       case .active:
         do { try sendAsMember() } catch {
-          complain(of: NotifierTrouble("the group \(NotifierGroup.name) cannot be read", "\(error)"))
+          complain(of: NotifierFailure("the group \(NotifierGroup.name) cannot be read", "\(error)"))
           sleep(1)
         }
       }
@@ -95,7 +95,7 @@ final class NotificationSender {
       case .assigned(let places):
         outbox.begin(at: try group.positions(of: places.map(\.partition), since: since))
         report.state = .sending
-        report.trouble = nil
+        report.failure = nil
         try member.start(at: Self.places(outbox.positions))
       case .revoked:
         commit(member)
@@ -103,7 +103,7 @@ final class NotificationSender {
         try member.stop()
       case .failed(let failure):
         guard failure.kind == .passing else { throw failure.error }
-        complain(of: NotifierTrouble("the brokers report an error", "\(failure.error)"))
+        complain(of: NotifierFailure("the brokers report an error", "\(failure.error)"))
       }
     }
   }
@@ -155,14 +155,14 @@ final class NotificationSender {
     var due: [(ticket: Outbox.Ticket, event: Event)] = []
     do throws(DatabaseError) {
       guard let horizon = try source.horizon() else {
-        report.trouble = "the results of timeline or notifications are behind, or a partition has no leader"
+        report.failure = "the results of timeline or notifications are behind, or a partition has no leader"
         return
       }
       due = outbox.take(horizon: horizon, now: now)
       if !due.isEmpty, let notices = try source.notices(of: due.map(\.event), horizon: horizon) {
         return calls.add(zip(due, notices).flatMap { makeCalls(for: $1, ticket: $0.ticket) })
       }
-    } catch { complain(of: NotifierTrouble("the results cannot be read", "\(error)")) }
+    } catch { complain(of: NotifierFailure("the results cannot be read", "\(error)")) }
     for (ticket, _) in due { outbox.putBack(ticket, now: now) }
   }
 
@@ -178,9 +178,9 @@ final class NotificationSender {
     for answer in calls.advance() {
       outbox.note(answer.outcome, of: answer.call.ticket, for: answer.call.recipient, now: now)
       if answer.outcome == .accepted { report.sent += 1 }
-      guard let trouble = answer.trouble else { continue }
+      guard let failure = answer.failure else { continue }
       report.failures += 1
-      complain(of: trouble)
+      complain(of: failure)
     }
   }
 
@@ -194,10 +194,10 @@ final class NotificationSender {
     commit(member)
     if report.state == .sending {
       report.waitingSince = outbox.oldestArrival
-      if report.waitingSince ?? .max > WallClock.milliseconds - 1000 { report.trouble = nil }
+      if report.waitingSince ?? .max > WallClock.milliseconds - 1000 { report.failure = nil }
     }
     if notifier.webhook.secrets().areOld {
-      report.trouble = "--notify-secret has no valid secret, so the former ones still sign"
+      report.failure = "--notify-secret has no valid secret, so the former ones still sign"
     }
     publishReport()
   }
@@ -205,15 +205,15 @@ final class NotificationSender {
   private func noteExpired(_ count: Int) {
     guard count > 0 else { return }
     report.expired += count
-    complain(of: NotifierTrouble("events that are older than three days are given up"))
+    complain(of: NotifierFailure("events that are older than three days are given up"))
   }
 
   private func publishReport() { notifier.report.withLock { [report] in $0 = report } }
 
-  private func complain(of trouble: NotifierTrouble) {
-    report.trouble = trouble.summary
-    if let last = complainedAt[trouble.summary], now - last < Self.complainingMilliseconds { return }
-    complainedAt[trouble.summary] = now
-    group.say("notifications: \(trouble.summary)" + (trouble.detail.map { " (\($0))" } ?? ""))
+  private func complain(of failure: NotifierFailure) {
+    report.failure = failure.summary
+    if let last = complainedAt[failure.summary], now - last < Self.complainingMilliseconds { return }
+    complainedAt[failure.summary] = now
+    group.say("notifications: \(failure.summary)" + (failure.detail.map { " (\($0))" } ?? ""))
   }
 }

@@ -8,7 +8,7 @@ import Social
 /// cluster, so they outlast a rebuild of the results, and a mirror takes them to a standby. Calls block.
 struct NotifierGroup: Sendable {
   static var name: String { TopicPrefix.ofThisProcess + "notification-webhook" }
-  private static let patience = Duration.seconds(5)
+  private static let timeout = Duration.seconds(5)
 
   var bootstrapServers: String
   var instanceID: String
@@ -22,7 +22,7 @@ struct NotifierGroup: Sendable {
       guard try await committed(admin).isEmpty else { return }
       let first = try await offsets(of: Array(0..<counts[.userActions]), at: .time(since), admin)
       // The brokers refuse this if another gateway has joined meanwhile.
-      try? await admin.commitOffsets(of: Self.name, first.map { (Self.place($0), $1) }, timeout: Self.patience)
+      try? await admin.commitOffsets(of: Self.name, first.map { (Self.place($0), $1) }, timeout: Self.timeout)
     }
     return try GroupMember(
       bootstrapServers: bootstrapServers, group: Self.name, instanceID: instanceID,
@@ -58,10 +58,10 @@ struct NotifierGroup: Sendable {
   }
 
   private func committed(_ admin: Admin) async throws -> [Int32: Int64] {
-    let address = try await admin.coordinator(of: Self.name, timeout: Self.patience).address
+    let address = try await admin.coordinator(of: Self.name, timeout: Self.timeout).address
     let coordinator = try await admin.broker.connect(to: address)
     var offsets: [Int32: Int64] = [:]
-    for group in try await coordinator.committedOffsets(of: [Self.name], timeout: Self.patience) {
+    for group in try await coordinator.committedOffsets(of: [Self.name], timeout: Self.timeout) {
       if let code = group.error, code != .groupIdNotFound { throw BrokerError.refused(code: code, message: Self.name) }
       for row in group.offsets where row.topic == SocialTopic.userActions.nameInCluster {
         offsets[row.partition] = row.offset
@@ -72,7 +72,7 @@ struct NotifierGroup: Sendable {
 
   private func offsets(of partitions: [Int32], at spec: OffsetSpec, _ admin: Admin) async throws -> [Int32: Int64] {
     if partitions.isEmpty { return [:] }
-    let found = try await admin.offsets(of: partitions.map(Self.place), at: spec, timeout: Self.patience)
+    let found = try await admin.offsets(of: partitions.map(Self.place), at: spec, timeout: Self.timeout)
     guard found.count == partitions.count else {
       throw BrokerError.refused(code: .leaderNotAvailable, message: SocialTopic.userActions.nameInCluster)
     }

@@ -2,7 +2,7 @@ import BrokerMetrics
 import JSON
 
 /// Why notifications wait.
-struct NotifierTrouble: Sendable {
+struct NotifierFailure: Sendable {
   /// It names no address, because `/health/ready` needs no token.
   var summary: String
   /// Only for the log.
@@ -25,7 +25,7 @@ struct NotifierReport: Sendable {
   var state = State.starting
   /// When the oldest waiting event reached the log, or since when the sender is starting. Unix milliseconds.
   var waitingSince: Int64?
-  var trouble: String?
+  var failure: String?
   var sent = 0
   var failures = 0
   var expired = 0
@@ -33,7 +33,7 @@ struct NotifierReport: Sendable {
   private func behind(now: Int64) -> Int64 { waitingSince.map { max(0, now - $0) } ?? 0 }
 
   func json(now: Int64) -> JSON {
-    ["state": state.rawValue.json, "behind_ms": behind(now: now).json, "trouble": trouble.json]
+    ["state": state.rawValue.json, "behind_ms": behind(now: now).json, "trouble": failure.json]
   }
 
   func write(to page: inout PrometheusWriter, now: Int64) {

@@ -19,7 +19,7 @@ final class WebhookCalls: Sendable {
   struct Answer: Sendable {
     var call: Call
     var outcome: Outbox.Outcome
-    var trouble: NotifierTrouble?
+    var failure: NotifierFailure?
   }
 
   private static let mostThreads = 64
@@ -94,11 +94,11 @@ final class WebhookCalls: Sendable {
       let response = try request.send(over: connections)
       let outcome = Outbox.Outcome(
         status: response.status, retryAfter: response.headers["retry-after"], now: WallClock.milliseconds / 1000)
-      let trouble = outcome == .accepted ? nil : NotifierTrouble("--notify-url answers with \(response.status)")
-      return Answer(call: call, outcome: outcome, trouble: trouble)
+      let failure = outcome == .accepted ? nil : NotifierFailure("--notify-url answers with \(response.status)")
+      return Answer(call: call, outcome: outcome, failure: failure)
     } catch {
       let problem = error.isTimeout ? "does not answer within \(Self.timeoutSeconds) s" : "cannot be reached"
-      return Answer(call: call, outcome: .failed, trouble: NotifierTrouble("--notify-url \(problem)", error.reason))
+      return Answer(call: call, outcome: .failed, failure: NotifierFailure("--notify-url \(problem)", error.reason))
     }
   }
 }

@@ -85,7 +85,7 @@ final class Probe {
     let now = EventLoop.wallClockMilliseconds
     var random = SystemRandomNumberGenerator()
     let value = Array(#"{"id":"\#(EventID(milliseconds: now, using: &random))","type":"probe"}"#.utf8)
-    let trouble = value.withUnsafeBytes { value -> String? in
+    let failure = value.withUnsafeBytes { value -> String? in
       do throws(ClientError) {
         let isQueued = try producer.send(
           value, key: Self.key, topic: partition.topic.rawValue, partition: partition.partition, headers: [],
@@ -93,7 +93,7 @@ final class Probe {
         return isQueued ? nil : "too many events are waiting for the brokers"
       } catch { return "\(error)" }
     }
-    if let trouble { core.failed(trouble) }
+    if let failure { core.failed(failure) }
   }
 
   // MARK: - Reading back

@@ -11,11 +11,11 @@ struct ProbeCore {
   /// The time between two probes. `user-actions` is kept forever, so probes must be rare.
   static let interval = 5
   /// Writes fail if a probe is not acknowledged within this time. A change of leader takes less.
-  static let writePatience = 5
+  static let writeTimeoutSeconds = 5
   /// Results are stale if they lack a record for this long.
   static let staleAfter = 10
   /// How long a new platform may need to create its topics and form its groups.
-  static let startPatience = 30
+  static let startupSeconds = 30
   /// Results are unreadable after this many failures in a row.
   static let failuresMax = 3
   private static let unreadMax = 1000
@@ -48,13 +48,13 @@ struct ProbeCore {
   private(set) var isStandby = false
   private var readers: [Sink: Reader] = [:]
 
-  var isStarting: Bool { seconds < Self.startPatience }
+  var isStarting: Bool { seconds < Self.startupSeconds }
   var isLastProbeStored: Bool { turn > 0 && failure == nil }
 
   /// Why writes fail. Nil if they succeed.
-  var writeTrouble: String? {
+  var writeFailure: String? {
     if let failure { return failure }
-    guard let sentAt, seconds - sentAt >= Self.writePatience else { return nil }
+    guard let sentAt, seconds - sentAt >= Self.writeTimeoutSeconds else { return nil }
     return "the brokers have not acknowledged a probe for \(seconds - sentAt) s"
   }
 

@@ -7,7 +7,7 @@ import Social
 /// Asks the brokers whether a client's position is from this log. After a promotion or a restore, the log may be
 /// shorter, or have other records at the same offsets.
 struct PositionCheck: Sendable {
-  private static let patience = Duration.seconds(5)
+  private static let timeout = Duration.seconds(5)
 
   let bootstrapServers: String
   let partitions: PartitionNumbers
@@ -17,10 +17,10 @@ struct PositionCheck: Sendable {
     let places = partitions.names.map { TopicPartition($0.topic.nameInCluster, PartitionID($0.partition)) }
     do {
       let admin = try await Admin.connect(to: bootstrapServers)
-      let ends = try await admin.offsets(of: places, at: .latest, timeout: Self.patience)
+      let ends = try await admin.offsets(of: places, at: .latest, timeout: Self.timeout)
       let possible = StreamPosition(next: zip(position.next, places).map { min($0, ends[$1] ?? .max) })
       guard possible == position, time > 0 else { return (possible, possible != position) }
-      let newer = try await admin.offsets(of: places, at: .time(time + 1), timeout: Self.patience)
+      let newer = try await admin.offsets(of: places, at: .time(time + 1), timeout: Self.timeout)
       // If a leader has not answered, all its partitions are read. They may be thousands, so they share a reader.
       var readers: [String: TopicReader] = [:]
       for (place, next) in zip(places, position.next) where (0..<next).contains(newer[place] ?? 0) {

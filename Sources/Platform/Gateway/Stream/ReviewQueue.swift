@@ -8,7 +8,7 @@ import Social
 /// the loop's thread.
 final class ReviewQueue: @unchecked Sendable {
   /// How long after an event's arrival streams wait for the results. They must go on without consumers.
-  private static let patienceMilliseconds: Int64 = 2000
+  private static let timeoutMilliseconds: Int64 = 2000
 
   let reviews: Reviews
   /// The entries for which streams wait.
@@ -41,7 +41,7 @@ final class ReviewQueue: @unchecked Sendable {
     deadlines = [:]
     let entries = doubts().filter { entry in
       let key = Reviews.Key(entry)
-      return deadlines.updateValue(before[key] ?? min(entry.arrival, now) + Self.patienceMilliseconds, forKey: key)
+      return deadlines.updateValue(before[key] ?? min(entry.arrival, now) + Self.timeoutMilliseconds, forKey: key)
         == nil
     }
     isAsking = !entries.isEmpty

@@ -32,11 +32,11 @@ final class RivalWatch {
   private var isClosed = false
   private lazy var pause = loop.timer { [unowned self] in ask() }
 
-  private static let patience = TimeSpan.seconds(2)
+  private static let timeout = TimeSpan.seconds(2)
 
   init(_ loop: EventLoop, _ reader: SocialReader) {
     self.loop = loop
-    results = SharedLookUp(loop, patience: .seconds(1)) { events in
+    results = SharedLookUp(loop, timeout: .seconds(1)) { events in
       // In this order, the ids are at least as new as the progress.
       { try? Finding(progress: reader.progress(of: .timeline), withoutEffect: reader.withUsedIDs(among: events)) }
     }
@@ -52,7 +52,7 @@ final class RivalWatch {
   func hold(_ report: DeliveryReport, of event: Event?) -> Bool {
     let mustWait = event != nil && overdueEnds[report.partition] == nil
     guard mustWait || held[report.partition] != nil else { return false }
-    held[report.partition, default: []].append(Held(report: report, event: event, deadline: loop.now + Self.patience))
+    held[report.partition, default: []].append(Held(report: report, event: event, deadline: loop.now + Self.timeout))
     watch()
     return true
   }

@@ -16,7 +16,7 @@ final class UsedIDs {
   private var held: [Int32: HeldAnswers<DeliveryReport>] = [:]
 
   init(_ loop: EventLoop, _ reader: SocialReader) {
-    stored = SharedLookUp(loop, patience: .milliseconds(1000)) { events in
+    stored = SharedLookUp(loop, timeout: .milliseconds(1000)) { events in
       { try? reader.withUsedIDs(among: events) }
     }
   }

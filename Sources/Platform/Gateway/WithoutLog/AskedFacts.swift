@@ -21,7 +21,7 @@ final class AskedFacts {
     var facts: WriteFacts
   }
 
-  struct Patience {
+  struct Timeouts {
     /// For one query.
     var lookUp = TimeSpan.milliseconds(1000)
     /// For results that are behind.
@@ -32,7 +32,7 @@ final class AskedFacts {
   private let reader: SocialReader
   private let counts: PartitionCounts
   private let isComplete: Completeness
-  private let patience: Patience
+  private let timeouts: Timeouts
   private var unapplied = UnappliedEvents()
   /// The next attempts of the requests that wait for the results.
   private var attempts: [() -> Void] = []
@@ -49,11 +49,11 @@ final class AskedFacts {
     for attempt in due { attempt() }
   }
 
-  private lazy var posts = SharedLookUp<PostReference, SocialReader.Originals>(loop, patience: patience.lookUp) {
+  private lazy var posts = SharedLookUp<PostReference, SocialReader.Originals>(loop, timeout: timeouts.lookUp) {
     [reader] references in { try? reader.originals(forWriting: Set(references)) }
   }
 
-  private lazy var rules = SharedLookUp<Event, Rules>(loop, patience: patience.lookUp) { [unowned self] events in
+  private lazy var rules = SharedLookUp<Event, Rules>(loop, timeout: timeouts.lookUp) { [unowned self] events in
     let moderators = events.compactMap(\.ruling?.moderator)
     let recent = recentThreads(events)
     return { [reader, partitions = unapplied.partitions.union(moderators.map(partition))] in
@@ -65,13 +65,13 @@ final class AskedFacts {
   }
 
   init(
-    _ loop: EventLoop, _ reader: SocialReader, _ counts: PartitionCounts, patience: Patience = Patience(),
+    _ loop: EventLoop, _ reader: SocialReader, _ counts: PartitionCounts, timeouts: Timeouts = Timeouts(),
     isComplete: @escaping Completeness
   ) {
     self.loop = loop
     self.reader = reader
     self.counts = counts
-    self.patience = patience
+    self.timeouts = timeouts
     self.isComplete = isComplete
   }
 
@@ -130,7 +130,7 @@ final class AskedFacts {
     PartitionName(.userActions, user.partition(of: counts[.userActions]))
   }
 
-  private func mayWait(since: Int64) -> Bool { Self.now - since < patience.resultsMilliseconds }
+  private func mayWait(since: Int64) -> Bool { Self.now - since < timeouts.resultsMilliseconds }
 
   func soon(_ attempt: @escaping () -> Void) {
     if attempts.isEmpty { timer.start(after: .milliseconds(40)) }

@@ -18,7 +18,7 @@ final class SharedLookUp<Key: Sendable, Found: Sendable>: @unchecked Sendable {
   }
 
   private let loop: EventLoop
-  private let patience: TimeSpan
+  private let timeout: TimeSpan
   private let query: ([Key]) -> Query
   private var keys: [Key] = []
   private var waiting: [(Found?) -> Void] = []
@@ -26,9 +26,9 @@ final class SharedLookUp<Key: Sendable, Found: Sendable>: @unchecked Sendable {
 
   private lazy var deadline = loop.timer { [unowned self] in giveUp() }
 
-  init(_ loop: EventLoop, patience: TimeSpan, query: @escaping ([Key]) -> Query) {
+  init(_ loop: EventLoop, timeout: TimeSpan, query: @escaping ([Key]) -> Query) {
     self.loop = loop
-    self.patience = patience
+    self.timeout = timeout
     self.query = query
   }
 
@@ -47,7 +47,7 @@ final class SharedLookUp<Key: Sendable, Found: Sendable>: @unchecked Sendable {
     state = .running(for: waiting)
     keys = []
     waiting = []
-    deadline.start(after: patience)
+    deadline.start(after: timeout)
     loop.offload(query) { [self] found in
       if case .running(let group) = state {
         for done in group { done(found) }

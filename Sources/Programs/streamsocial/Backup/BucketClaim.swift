@@ -75,7 +75,7 @@ enum BucketClaim {
   /// The reports of the running brokers that have a bucket.
   static func reports(_ commands: NodeCommands) async throws -> [BucketReport] {
     let cluster = RemoteCluster(
-      servers: try SharedOptions.servers(commands.arguments), patience: SharedOptions.patience(commands.arguments))
+      servers: try SharedOptions.servers(commands.arguments), timeout: SharedOptions.patience(commands.arguments))
     guard let reports = try await cluster.bucketReports() else {
       throw ClusterError(.timeout, "a broker does not answer. To see which: \(commands.place.command("status"))")
     }

@@ -23,7 +23,7 @@ enum BucketUntier {
   ) { arguments in
     let commands = try NodeCommands(arguments)
     let cluster = RemoteCluster(
-      servers: try SharedOptions.servers(arguments), patience: SharedOptions.patience(arguments))
+      servers: try SharedOptions.servers(arguments), timeout: SharedOptions.patience(arguments))
     let named = arguments[topic]
     let topics = try await cluster.ask(about: .allTopics) { try tiered(among: named, in: $0) }
     let lacking = try await cluster.ask(about: .topics(topics)) { try $0.logs.replicasWithOffloadedRecords() }

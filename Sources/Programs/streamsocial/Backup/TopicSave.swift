@@ -75,9 +75,9 @@ enum TopicSave {
     try await reader.waitForTransactions(SharedOptions.patience(arguments))
     try await reader.run(take)
     // Meanwhile, compaction may have removed a record in favour of one that was written after the start.
-    let patience = SharedOptions.patience(arguments)
-    let cut = try await SharedOptions.connect(arguments).broker.transactionCut(of: topic.name, patience: patience)
-    if let cut { try await reader.extend(to: cut, waiting: patience) } else { try await reader.extendToPresent() }
+    let timeout = SharedOptions.patience(arguments)
+    let cut = try await SharedOptions.connect(arguments).broker.transactionCut(of: topic.name, timeout: timeout)
+    if let cut { try await reader.extend(to: cut, waiting: timeout) } else { try await reader.extendToPresent() }
     try await reader.run(take)
     let now = try await SharedOptions.reader(arguments).topic
     guard now.id == topic.id, now.partitions.count == topic.partitions.count else {

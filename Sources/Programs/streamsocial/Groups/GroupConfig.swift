@@ -22,14 +22,14 @@ enum GroupConfig {
     let name = arguments.positionals[0]
     let changes = try changes(arguments)
     let admin = try await SharedOptions.connect(arguments)
-    let patience = SharedOptions.patience(arguments)
+    let timeout = SharedOptions.patience(arguments)
     let showing = "groups config \(Shell.word(name))"
     guard !changes.isEmpty else {
-      show(try await admin.settings(ofGroup: name, timeout: patience), of: name, arguments)
+      show(try await admin.settings(ofGroup: name, timeout: timeout), of: name, arguments)
       return .success
     }
     try await SharedOptions.changing("group “\(name)” was not altered", by: admin, arguments, shownBy: showing) {
-      () throws(BrokerError) in try await admin.alterGroup(name, settings: changes, timeout: patience)
+      () throws(BrokerError) in try await admin.alterGroup(name, settings: changes, timeout: timeout)
     }
     let json: JSON = ["id": name.json, "changed": .object(changes.map { ($0.name, $0.value.json) })]
     let text = "altered \(name). Next: \(SharedOptions.place(arguments).command(showing))"

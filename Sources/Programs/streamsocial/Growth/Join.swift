@@ -60,7 +60,7 @@ enum Join {
         Terminal.print((["config": node.settingsFile.json, "joined_before": true.json] as JSON).text())
       }
     } else {
-      do { announce(try await node.prepare(patience: SharedOptions.patience(arguments)), node, arguments) } catch {
+      do { announce(try await node.prepare(timeout: SharedOptions.patience(arguments)), node, arguments) } catch {
         throw explained(error, node)
       }
     }

@@ -15,7 +15,7 @@ struct NodeCommands {
 
   init(_ arguments: Arguments) throws {
     (self.arguments, place) = (arguments, SharedOptions.place(arguments))
-    admin = NodeAdmin(servers: try SharedOptions.servers(arguments), patience: SharedOptions.patience(arguments))
+    admin = NodeAdmin(servers: try SharedOptions.servers(arguments), timeout: SharedOptions.patience(arguments))
   }
 
   var isJSON: Bool { arguments[SharedOptions.output] == "json" }

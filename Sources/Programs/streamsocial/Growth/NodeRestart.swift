@@ -18,7 +18,7 @@ struct NodeRestart {
   )
   static let outage = Option.flag(
     "allow-outage", help: "Continue even if a topic or the quorum has too few replicas to stay available")
-  static let patience = Option.seconds(
+  static let timeout = Option.seconds(
     "wait-limit", default: 600, help: "How long each node may take to be back in sync")
 
   static let command: Command = Command(
@@ -28,7 +28,7 @@ struct NodeRestart {
       controller goes last. A node reloads its binary and configuration, so this also completes a rolling upgrade.
       """,
     positionals: [Positional("ID", help: "The nodes (default: all that run)", optional: true, repeats: true)],
-    options: [run.spec, outage.spec, patience.spec] + NodeCommands.options,
+    options: [run.spec, outage.spec, timeout.spec] + NodeCommands.options,
     examples: [
       Example("streamsocial nodes restart", "all nodes"),
       Example(
@@ -38,7 +38,7 @@ struct NodeRestart {
     let commands = try NodeCommands(arguments)
     let restart = NodeRestart(
       commands: commands, script: arguments.has(run) ? arguments[run] : nil, allowsOutage: arguments[outage],
-      limit: .seconds(arguments[patience]))
+      limit: .seconds(arguments[timeout]))
     let report = try await commands.admin.report()
     let nodes = arguments.positionals.isEmpty ? report.nodes.filter(\.isLive) : try commands.named(in: report)
     let done = try await restart.restart(nodes)

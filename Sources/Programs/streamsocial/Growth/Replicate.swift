@@ -37,7 +37,7 @@ struct Replicate {
     let commands = try NodeCommands(arguments)
     let report = try await commands.admin.report()
     let cluster = RemoteCluster(
-      servers: try SharedOptions.servers(arguments), patience: SharedOptions.patience(arguments))
+      servers: try SharedOptions.servers(arguments), timeout: SharedOptions.patience(arguments))
     let before = try await layout(of: cluster)
     if let unknown = arguments.positionals.first(where: { name in !before.topics.contains { $0.name == name } }) {
       throw ClusterError(.notPossible, "there is no topic “\(unknown)”. See: \(commands.place.command("topics list"))")

@@ -11,7 +11,7 @@ struct ImportRun {
   /// The most events that the import is ahead of the search index, because users' own events wait behind them.
   private static let longestLead: Int64 = 100_000
   /// Consumers that do not move for this long are not running.
-  private static let patience = Duration.seconds(20)
+  private static let timeout = Duration.seconds(20)
 
   private var writer: TopicWriter
   private let counts: PartitionCounts
@@ -66,7 +66,7 @@ struct ImportRun {
   @discardableResult
   private mutating func waitForSearch(lacking allowed: Int64 = 0) async throws -> Bool {
     var last = (missing: Int64.max, at: ContinuousClock.now)
-    while let reader, ContinuousClock.now - last.at < Self.patience {
+    while let reader, ContinuousClock.now - last.at < Self.timeout {
       // The database may be away for a moment.
       let progress = try? reader.progress(of: .searchIndex)
       let missing = missing(from: progress ?? [:])
@@ -85,7 +85,7 @@ struct ImportRun {
 
   /// Timelines and counts take more work. After a large import, they go on without this command.
   private mutating func waitForTimelines() async throws {
-    let end = ContinuousClock.now + Self.patience
+    let end = ContinuousClock.now + Self.timeout
     while let reader {
       let missing = Int(missing(from: (try? reader.progress(of: .timeline)) ?? [:]))
       timelinesLack = missing

@@ -24,7 +24,7 @@ enum Losses {
   ) { arguments in
     let commands = try NodeCommands(arguments)
     let cluster = RemoteCluster(
-      servers: try SharedOptions.servers(arguments), patience: SharedOptions.patience(arguments))
+      servers: try SharedOptions.servers(arguments), timeout: SharedOptions.patience(arguments))
     let before = try await reports(of: cluster)
     let seen = arguments[acknowledge] ? before.values.flatMap(\.losses) : []
     let remaining = DataLossView.all(in: seen.isEmpty ? before : try await reports(of: cluster, acknowledging: seen))

@@ -15,15 +15,15 @@ struct ClusterPair {
 
   var here: Member
   var source: Member
-  let patienceMilliseconds: Int64
+  let timeoutMilliseconds: Int64
   var workstation = LocalWorkstation()
 
   /// The source as the mirror, and this cluster as its source.
-  var reversed: ClusterPair { ClusterPair(here: source, source: here, patienceMilliseconds: patienceMilliseconds) }
+  var reversed: ClusterPair { ClusterPair(here: source, source: here, timeoutMilliseconds: timeoutMilliseconds) }
 
   func run<Machine: Procedure>(_ procedure: Machine) throws -> Machine {
     let runner = ProcedureRunner(
-      here: here.link, source: source.link, on: workstation, patienceMilliseconds: patienceMilliseconds)
+      here: here.link, source: source.link, on: workstation, timeoutMilliseconds: timeoutMilliseconds)
     defer { workstation.clearProgress() }
     do { return try runner.run(procedure) } catch let error as TakeoverError {
       let advice = error.next.map { side, words in

@@ -50,7 +50,7 @@ enum MirrorCommand {
   }
 
   private static func obstacle(_ status: MirrorStatus) -> String {
-    headline(status) + ((status.troubles + status.waits).first.map { " Reason: \($0)" } ?? "")
+    headline(status) + ((status.problems + status.waits).first.map { " Reason: \($0)" } ?? "")
   }
 
   private static func headline(_ status: MirrorStatus) -> String {
@@ -72,13 +72,13 @@ enum MirrorCommand {
       ]
     }
     let login = hasLogin ? " --source-config FILE_FOR_THE_SOURCE" : ""
-    let troubles = status.troubles + status.troublesAtPromotion
-    var lines = ["\(status.contents) of \(status.servers). \(status.completeness(despite: troubles))"]
-    lines += troubles.map { status.word == .promoted ? "- at the takeover: \($0)" : "- \($0)" }
+    let problems = status.problems + status.problemsAtPromotion
+    var lines = ["\(status.contents) of \(status.servers). \(status.completeness(despite: problems))"]
+    lines += problems.map { status.word == .promoted ? "- at the takeover: \($0)" : "- \($0)" }
     lines += status.waits.map { "Waiting: \($0)." } + MirrorSession.notes(status.notes)
     guard status.word != .promoted else { return lines }
     if status.partitions.contains(where: \.needsRejoin)
-      || status.troubles.contains(where: { $0.contains("is no copy") })
+      || status.problems.contains(where: { $0.contains("is no copy") })
     {
       let words = "mirror create \(status.name) --from \(Shell.word(status.servers)) --rejoin\(login)"
       lines.append("To save what exists only here, and follow again: \(place.command(words))")
@@ -88,7 +88,7 @@ enum MirrorCommand {
         "mirror create \(status.name) --from \(Shell.word(status.servers)) --source-config FILE_FOR_THE_SOURCE"
       lines.append("To give it credentials: \(place.command(words))")
     }
-    if let row = status.partitions.first(where: { $0.trouble == .deleted }) {
+    if let row = status.partitions.first(where: { $0.problem == .deleted }) {
       lines.append("To delete the copy, too: \(place.command("topics delete \(row.topic)"))")
     }
     if status.word == .disconnected {
@@ -121,10 +121,10 @@ enum MirrorCommand {
 }
 
 extension MirrorStatus {
-  var needsLogin: Bool { troubles.contains { $0.hasSuffix("--source-config") } }
+  var needsLogin: Bool { problems.contains { $0.hasSuffix("--source-config") } }
 
   /// Whether the source's topics, records, offsets and rights of this moment are here.
   func hasAll(from moment: Int64) -> Bool {
-    min(completeUntil ?? -1, groupsCopiedAt ?? -1, rightsCopiedAt ?? -1) >= moment && troubles.isEmpty
+    min(completeUntil ?? -1, groupsCopiedAt ?? -1, rightsCopiedAt ?? -1) >= moment && problems.isEmpty
   }
 }

@@ -105,13 +105,13 @@ enum MirrorCreation {
         return "the mirror is stored, but this cluster's brokers do not reach \(status.servers); their logs say why"
       }
       if status.needsLogin, WallClock.milliseconds < began + 5000 { return "the brokers are trying the credentials" }
-      if status.topicsCopiedAt ?? -1 < began { return status.troubles.isEmpty ? "topics are being created" : nil }
+      if status.topicsCopiedAt ?? -1 < began { return status.problems.isEmpty ? "topics are being created" : nil }
       let isCopied = status.groupsCopiedAt != nil && status.rightsCopiedAt != nil
       return isCopied || WallClock.milliseconds >= began + 3000 ? nil : "offsets and ACLs are being copied"
     }
     let users = enrolment.missingUsers
     let coverage = enrolment.coverage
-    var lines = ["Mirroring \(status.contents)."] + status.troubles.map { "- \($0)" }
+    var lines = ["Mirroring \(status.contents)."] + status.problems.map { "- \($0)" }
     lines += enrolment.lines + coverage.lines
     lines += MirrorSession.naming("Passwords cannot be copied. Create these users here", users)
     lines += status.waits.map { "Waiting: \($0)." }
@@ -123,6 +123,6 @@ enum MirrorCreation {
         "mirror": status.json, "missingUsers": users.json, "topicsLeftOut": coverage.topicsLeftOut.json,
         "unseen": coverage.unseen.json,
       ], or: lines)
-    return status.troubles.isEmpty ? .success : .unhealthy
+    return status.problems.isEmpty ? .success : .unhealthy
   }
 }

@@ -38,7 +38,7 @@ enum MirrorPromotion {
       "mirror create \(MirrorSwitch.reverseName) --from \(servers) --rejoin\(definition.filterOptions)\(ours) "
       + "-b \(Shell.word(definition.servers))\(theirs)"
     lines.append("Keep writers away from the source. When it is back: \(Shell.command(rejoin))")
-    session.show(outcome.status.json(troubles: outcome.troubles, absentTopics: outcome.absentTopics), or: lines)
+    session.show(outcome.status.json(problems: outcome.problems, absentTopics: outcome.absentTopics), or: lines)
     return .success
   }
 
@@ -61,7 +61,7 @@ enum MirrorPromotion {
       missing > 0
       ? "At least \(MirrorSession.count(missing, "later record")) missing." : "Later records may be missing."
     let times = [status.groupsCopiedAt, status.rightsCopiedAt].map { $0.map(MirrorSession.time) ?? "an unknown time" }
-    return ["Promoted. \(status.completeness(despite: outcome.troubles)) \(later)"] + outcome.troubles.map { "- \($0)" }
+    return ["Promoted. \(status.completeness(despite: outcome.problems)) \(later)"] + outcome.problems.map { "- \($0)" }
       + [
         "That covers the records of \(MirrorSession.count(status.topicCount, "topic")) that the mirror's principal could see. "
           + "Groups' offsets were last copied at \(times[0]), and ACLs at \(times[1])."

@@ -17,7 +17,7 @@ struct MirrorRejoin {
     let rejoin = try pair.run(
       Rejoin(
         definition, discards: discards, keepsDeleted: keepsDeleted, depth: depth,
-        patienceMilliseconds: pair.patienceMilliseconds))
+        timeoutMilliseconds: pair.timeoutMilliseconds))
     enrolment = rejoin.enrolment
     outcome = rejoin.outcome
     saved = pair.workstation.saved

@@ -23,7 +23,7 @@ struct MirrorSession {
 
   init(_ arguments: Arguments) throws {
     self.arguments = arguments
-    cluster = RemoteCluster(servers: try SharedOptions.servers(arguments), patience: SharedOptions.patience(arguments))
+    cluster = RemoteCluster(servers: try SharedOptions.servers(arguments), timeout: SharedOptions.patience(arguments))
     name = arguments.positionals.first ?? ""
     place = SharedOptions.place(arguments)
     try check(name: name)
@@ -69,7 +69,7 @@ struct MirrorSession {
   func source(at servers: String) async throws -> Source {
     let security =
       arguments.has(Self.sourceConfig) ? try ClientSecurity(file: arguments[Self.sourceConfig]) : ClientSecurity()
-    let source = RemoteCluster(servers: servers, patience: SharedOptions.patience(arguments), security: security)
+    let source = RemoteCluster(servers: servers, timeout: SharedOptions.patience(arguments), security: security)
     let login = typed(Self.sourceConfig, as: "command-config")
     do {
       let link = try await source.connect()
@@ -86,8 +86,8 @@ struct MirrorSession {
     let here = ClusterPair.Member(link: try await cluster.connect()) { [place] words in
       place.command(words + (words.hasPrefix("mirror create") || words.hasPrefix("mirror switch") ? login : ""))
     }
-    let patience = Int64(SharedOptions.patience(arguments).wholeMilliseconds)
-    return ClusterPair(here: here, source: source?.member ?? here, patienceMilliseconds: patience)
+    let timeout = Int64(SharedOptions.patience(arguments).wholeMilliseconds)
+    return ClusterPair(here: here, source: source?.member ?? here, timeoutMilliseconds: timeout)
   }
 
   /// An option's value under another name, for the next command. Empty if it was not given.
@@ -136,22 +136,22 @@ struct MirrorSession {
 }
 
 extension MirrorStatus {
-  var json: JSON { json(troubles: troubles + troublesAtPromotion, absentTopics: nil) }
+  var json: JSON { json(problems: problems + problemsAtPromotion, absentTopics: nil) }
 
-  func json(troubles: [String], absentTopics: [String]?) -> JSON {
+  func json(problems: [String], absentTopics: [String]?) -> JSON {
     let doubtful = Dictionary(grouping: doubtfulTransactions, by: \.place).mapValues { $0.map(\.producer) }
     return [
       "name": name.json, "source": servers.json, "state": word.rawValue.json,
       "lagSeconds": lag.map { Double($0) / 1000 }.json, "completeUntil": completeUntil.json,
       "missingRecords": missingRecords.json, "topics": topicCount.json, "groups": knownGroupCount.json,
-      "rights": rightCount.json, "troubles": troubles.json, "waits": waits.json, "notes": notes.json,
+      "rights": rightCount.json, "troubles": problems.json, "waits": waits.json, "notes": notes.json,
       "groupsCopiedAt": groupsCopiedAt.json, "rightsCopiedAt": rightsCopiedAt.json, "localGroups": localGroups.json,
       "absentTopics": absentTopics.json,
       "partitions": .array(
         partitions.map { row in
           [
             "topic": row.topic.json, "partition": row.index.json, "end": row.highWatermark.json,
-            "sourceEnd": row.sourceEnd < 0 ? .null : row.sourceEnd.json, "trouble": (row.trouble?.rawValue).json,
+            "sourceEnd": row.sourceEnd < 0 ? .null : row.sourceEnd.json, "trouble": (row.problem?.rawValue).json,
             "abortedProducers": row.abortedTransactions.json,
             "doubtfulProducers": doubtful[row.place, default: []].json,
           ]
@@ -159,9 +159,9 @@ extension MirrorStatus {
     ]
   }
 
-  func completeness(despite troubles: [String]) -> String {
+  func completeness(despite problems: [String]) -> String {
     guard let time = completeUntil.map(MirrorSession.time) else { return "It is not known to have been complete." }
-    return troubles.isEmpty ? "Complete until \(time)." : "Apart from the troubles below, complete until \(time)."
+    return problems.isEmpty ? "Complete until \(time)." : "Apart from the troubles below, complete until \(time)."
   }
 
   var contents: String {

@@ -63,7 +63,7 @@ enum MirrorSwitch {
     options.keepsDeleted = arguments[keepsDeleted]
     options.depth = arguments[quick] ? .newest : .everything
     let reverse = options.aborts ? nil : try await reverseDefinition(of: definition, session, source.cluster)
-    let outcome = try pair.run(Switchover(definition, options, patienceMilliseconds: pair.patienceMilliseconds)).outcome
+    let outcome = try pair.run(Switchover(definition, options, timeoutMilliseconds: pair.timeoutMilliseconds)).outcome
     guard !options.aborts else {
       session.show(["aborted": true], or: ["Aborted. The source takes writes, and this cluster follows it."])
       return .success

@@ -26,7 +26,7 @@ enum MirrorVerification {
     let definition = try await session.definition()
     let pair = try await session.pair(with: session.source(at: definition.addresses))
     let depth: ComparisonDepth = arguments[quick] ? .newest : .everything
-    let outcome = try pair.run(Verification(definition, depth: depth, patienceMilliseconds: pair.patienceMilliseconds))
+    let outcome = try pair.run(Verification(definition, depth: depth, timeoutMilliseconds: pair.timeoutMilliseconds))
       .outcome
     let coverage = outcome.coverage
     let differences = outcome.differences

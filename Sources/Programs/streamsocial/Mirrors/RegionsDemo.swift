@@ -39,9 +39,9 @@ enum RegionsDemo {
   }
 
   @Sendable private static func promote(_ mirror: String, at servers: String) throws -> MirrorStatus? {
-    let link = BrokerLink(servers: servers, security: .ofThisProcess, patience: .seconds(60))
+    let link = BrokerLink(servers: servers, security: .ofThisProcess, timeout: .seconds(60))
     let west = ClusterPair.Member(link: link, command: ClusterPlace.servers(servers).command)
-    let pair = ClusterPair(here: west, source: west, patienceMilliseconds: 60_000)
+    let pair = ClusterPair(here: west, source: west, timeoutMilliseconds: 60_000)
     return try pair.run(Promotion(MirrorDefinition(name: mirror))).outcome?.status
   }
 }

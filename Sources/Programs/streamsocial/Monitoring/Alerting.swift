@@ -63,7 +63,7 @@ enum Alerting {
     }
     let secret = try SecretFile.follow(option, arguments, service: "dashboard") { bytes in
       let line = SecretFile.firstLine(of: bytes)
-      guard !line.isEmpty else { throw SecretTrouble("\(path) is empty") }
+      guard !line.isEmpty else { throw SecretError("\(path) is empty") }
       try check(line)
       return line
     }

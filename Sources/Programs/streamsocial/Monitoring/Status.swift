@@ -36,7 +36,7 @@ enum Status {
     let platform = await PlatformWatch.status(arguments)
     let seesAll = look.model.tolerance.failures == nil ? nil : await seesAllTopics(target)
     let hasEraser = platform?.processes.contains { $0.name == LocalPlatform.eraser } == true
-    let eraserTrouble = hasEraser ? EraserTrouble(inDataDirectory: arguments[SharedOptions.dataDirectory]).reason : nil
+    let eraserTrouble = hasEraser ? EraserErrorFile(inDataDirectory: arguments[SharedOptions.dataDirectory]).reason : nil
     Terminal.printStyled(
       isJSON
         ? json(status, target, look, platform, seesAll: seesAll, eraserTrouble: eraserTrouble).text()
@@ -99,7 +99,7 @@ enum Status {
 
   /// A list of all topics silently lacks the hidden ones, but a question about one name is refused. Nil if nobody tells.
   private static func seesAllTopics(_ target: Target) async -> Bool? {
-    let admin = NodeAdmin(servers: target.monitoring.bootstrapServers, patience: .milliseconds(500))
+    let admin = NodeAdmin(servers: target.monitoring.bootstrapServers, timeout: .milliseconds(500))
     let state = try? await admin.call { broker throws(BrokerError) in
       try await broker.clusterState(ofTopics: ["0-any-topic"], timeout: .milliseconds(500))
     }

@@ -55,7 +55,7 @@ enum EraseCommand {
     let servers = try await PlatformWatch.servers(arguments)
     if arguments.has(forget) {
       let mirror = arguments[forget]
-      try await RemoteCluster(servers: servers, patience: .seconds(30)).ask { try KnownMirrors.forget(mirror, at: $0) }
+      try await RemoteCluster(servers: servers, timeout: .seconds(30)).ask { try KnownMirrors.forget(mirror, at: $0) }
       let text = "Erasure no longer waits for a mirror at \(arguments[forget])."
       Terminal.print(
         arguments[SharedOptions.output] == "json" ? JSON.object([("forgotten", arguments[forget].json)]).text() : text)

@@ -54,22 +54,22 @@ enum TransactionAbort {
   }
 
   private static func abortHanging(_ admin: Admin, _ arguments: Arguments) async throws -> [Aborted] {
-    let patience = SharedOptions.patience(arguments)
+    let timeout = SharedOptions.patience(arguments)
     let name = arguments[topic]
     let place = TopicPartition(name, PartitionID(Int32(arguments[partition])))
     let count = try await SharedOptions.explaining(name, arguments) { () throws(BrokerError) in
-      try await admin.topics(named: [name], timeout: patience).first?.partitions.count ?? 0
+      try await admin.topics(named: [name], timeout: timeout).first?.partitions.count ?? 0
     }
     guard arguments[partition] < count else {
       throw ClusterError(.notPossible, "\(name) has no partition \(place.partition), only \(count), numbered from 0")
     }
-    let open = try await admin.settledTransactions(in: place, timeout: patience)
+    let open = try await admin.settledTransactions(in: place, timeout: timeout)
     let hanging = open.filter { $0.owner == .nobody }
     guard !hanging.isEmpty else {
       let why = whyNothingHangs(open.first?.owner, SharedOptions.place(arguments))
       throw ClusterError(.notPossible, "nothing in \(place) was aborted: \(why)")
     }
-    for transaction in hanging { try await admin.abortHangingTransaction(transaction, timeout: patience) }
+    for transaction in hanging { try await admin.abortHangingTransaction(transaction, timeout: timeout) }
     return hanging.map {
       (
         "aborted the transaction of producer \($0.producerID) at offset \($0.firstOffset) of \(place)",

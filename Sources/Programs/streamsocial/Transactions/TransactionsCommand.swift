@@ -27,14 +27,14 @@ enum TransactionsCommand {
     ]
   ) { arguments in
     let admin = try await SharedOptions.connect(arguments)
-    let (patience, place) = (SharedOptions.patience(arguments), SharedOptions.place(arguments))
-    let known = try await admin.transactions(timeout: patience) {
+    let (timeout, place) = (SharedOptions.patience(arguments), SharedOptions.place(arguments))
+    let known = try await admin.transactions(timeout: timeout) {
       Terminal.printError("broker \($0) did not answer, so its transactions are missing in this list: \($1)")
     }.filter { $0.isOpen || !arguments[onlyOpen] }
-    let partitions = try await admin.topics(timeout: patience).flatMap { topic in
+    let partitions = try await admin.topics(timeout: timeout).flatMap { topic in
       topic.partitions.map { TopicPartition(topic.name, PartitionID($0.id)) }
     }
-    let hanging = try await admin.openTransactions(in: partitions, timeout: patience) {
+    let hanging = try await admin.openTransactions(in: partitions, timeout: timeout) {
       Terminal.printError("hanging transactions may be missing in this list: \($0)")
     }.filter { $0.owner == .nobody }
     if arguments[SharedOptions.output] == "json" {
@@ -85,10 +85,10 @@ enum TransactionsCommand {
 
   /// For an unknown id, the error suggests a similar one.
   static func described(_ id: String, _ admin: Admin, _ arguments: Arguments) async throws -> TransactionDescription {
-    let patience = SharedOptions.patience(arguments)
-    do throws(BrokerError) { return try await admin.transaction(id, timeout: patience) } catch {
+    let timeout = SharedOptions.patience(arguments)
+    do throws(BrokerError) { return try await admin.transaction(id, timeout: timeout) } catch {
       guard case .refused(code: .transactionalIdNotFound, _) = error else { throw error }
-      let ids = (try? await admin.transactions(timeout: patience).map(\.id)) ?? []
+      let ids = (try? await admin.transactions(timeout: timeout).map(\.id)) ?? []
       let advice =
         Suggestion.closest(to: id, among: ids).map { "Did you mean \($0)?" }
         ?? "To list all: \(SharedOptions.place(arguments).command("transactions list"))"

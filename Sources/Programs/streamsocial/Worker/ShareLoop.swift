@@ -80,11 +80,11 @@ struct ShareLoop: Sendable {
   }
 
   private func join() async throws -> ShareConsumer {
-    let troubles = Troubles()
+    let errors = ErrorReporter()
     let worker = try await ShareConsumer.join(
       group, topics: [topic], bootstrapServers: try SharedOptions.servers(arguments), from: start,
       clientID: "streamsocial-consume", timeout: SharedOptions.patience(arguments)
-    ) { troubles.report($0) }
+    ) { errors.report($0) }
     let place =
       switch worker.beginnings[topic] ?? .continued {
       case .continued: "continues where it stopped in \(topic)"
@@ -181,7 +181,7 @@ struct ShareLoop: Sendable {
   }
 
   /// Prints the errors that a worker retries, each at most once a minute.
-  private final class Troubles: Sendable {
+  private final class ErrorReporter: Sendable {
     private let printed = Mutex<[String: ContinuousClock.Instant]>([:])
 
     func report(_ error: BrokerError) {

@@ -153,7 +153,7 @@ final class AnswerHistory {
         story.append("the device of \(number + 1) \(device.isAway ? "returns" : "leaves")")
         if device.isAway { try device.connect(to: &ring) } else { device.leave() }
       }
-      try device.read(&ring, answers, isPatient: random.chance(0.5))
+      try device.read(&ring, answers, waitsForViews: random.chance(0.5))
     }
   }
 

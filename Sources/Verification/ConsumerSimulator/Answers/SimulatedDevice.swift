@@ -63,8 +63,8 @@ final class SimulatedDevice {
     }
   }
 
-  /// Reads to the end of the log, and judges what came. `isPatient`: the timeline catches up while the stream waits.
-  func read(_ ring: inout EventRing, _ answers: ExpectedAnswers, isPatient: Bool) throws {
+  /// Reads to the end of the log, and judges what came. `waitsForViews`: the timeline catches up while the stream waits.
+  func read(_ ring: inout EventRing, _ answers: ExpectedAnswers, waitsForViews: Bool) throws {
     guard let listener else { return }
     listener.reviews?.forget()
     var text = ""
@@ -73,23 +73,23 @@ final class SimulatedDevice {
     repeat {
       guard reviewsLeft > 0 else { throw Broken(promise: "C7: the stream of \(user) waits for ever") }
       reviewsLeft -= 1
-      try review(listener, &ring, isPatient: isPatient)
+      try review(listener, &ring, waitsForViews: waitsForViews)
       if listener.number == nil, !listener.isStalled { _ = listener.enter(ring) }
       text += drain(listener, &ring)
     } while listener.isStalled
     listener.sayPosition()
     text += drain(listener, &ring)
-    if let problem = try judge(text, answers.asked(by: "\(user)"), mayHaveGap: !isPatient) {
+    if let problem = try judge(text, answers.asked(by: "\(user)"), mayHaveGap: !waitsForViews) {
       throw Broken(promise: "C7: in the \(isHome ? "home" : "public") stream of \(user), \(problem)")
     }
     position = listener.position
   }
 
-  private func review(_ listener: Listener, _ ring: inout EventRing, isPatient: Bool) throws {
+  private func review(_ listener: Listener, _ ring: inout EventRing, waitsForViews: Bool) throws {
     let entries = listener.doubts(&ring)
     if entries.isEmpty { return }
     for (entry, review) in zip(entries, try results.reader.review(entries: entries)) {
-      if listener.reviews?.take(review, of: entry, ring, isLastTry: !isPatient) == false {
+      if listener.reviews?.take(review, of: entry, ring, isLastTry: !waitsForViews) == false {
         try results.catchUp([.timeline])
       }
     }

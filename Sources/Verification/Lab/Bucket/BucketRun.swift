@@ -92,7 +92,7 @@ package struct BucketRun: Sendable {
   private func awaitBackup() async throws {
     report("waiting for the backup")
     let (admin, began) = (
-      RemoteCluster(servers: cluster.bootstrapServers, patience: DemoRun.limit), ContinuousClock.now
+      RemoteCluster(servers: cluster.bootstrapServers, timeout: DemoRun.limit), ContinuousClock.now
     )
     while began.duration(to: .now) < DemoRun.limit {
       let waited = Int64(began.duration(to: .now) / .milliseconds(1))

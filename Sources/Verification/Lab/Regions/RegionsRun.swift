@@ -80,7 +80,7 @@ public struct RegionsRun: Sendable {
     try await west.start()
     let counts = try await DemoTopics.create(
       .standard, bootstrapServers: east.bootstrapServers, hot: 0, limit: DemoRun.limit)
-    let admin = RemoteCluster(servers: west.bootstrapServers, patience: DemoRun.limit)
+    let admin = RemoteCluster(servers: west.bootstrapServers, timeout: DemoRun.limit)
     try await follow(admin)
 
     var result = RegionsResult()

@@ -16,10 +16,10 @@ extension ErasureWorkload {
 }
 
 extension NodeWorld {
-  /// Leaves out all other features, the machines' accidents and the operator's deeds.
+  /// Leaves out all other features, the machines' accidents and the operator's actions.
   package mutating func keepOnlyErasure(with others: Set<WorldFeature>) {
     features = others.union([.erasure])
-    deeds = []
+    actions = []
     disturbances = []
     add(.produce, every: 500)
     safetyPhase = .milliseconds(100)

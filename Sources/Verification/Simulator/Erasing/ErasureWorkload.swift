@@ -60,7 +60,7 @@ final class ErasureWorkload: Workload {
       if case ErasureError.damagedEdition = error { throw Violation(text: "X1: \(error)") }
       counters.interruptions += 1
     }
-    if host.isKilled { storm.accidents.insert(.deed(.interruptCommands)) }
+    if host.isKilled { storm.accidents.insert(.action(.interruptCommands)) }
   }
 
   func conclude() throws {
@@ -166,7 +166,7 @@ final class ErasureWorkload: Workload {
     periods.forReaders = 40_000
     let site = try ClusterSite(
       ErasedCluster(.source, servers: region.name, link: link, on: host), on: host, counts: Self.counts,
-      ClusterSite.Options(bucketPatienceMilliseconds: periods.forDisks))
+      ClusterSite.Options(bucketTimeoutMilliseconds: periods.forDisks))
     var pass = ErasurePass(site, counts: Self.counts, periods: periods)
     _ = try pass.advance(anew: true)
     let buckets = try site.waitForDeletedFiles()

@@ -5,7 +5,7 @@ import Records
 package struct NodeWorld: Sendable {
   package var features: Set<WorldFeature> = [.compaction]
   /// What the operator does, in this order.
-  package var deeds: [Deed] = []
+  package var actions: [OperatorAction] = []
   /// The standby and the link to it.
   var mirror: RegionWorld?
   /// The cluster's name, if there are two.

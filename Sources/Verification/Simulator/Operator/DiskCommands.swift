@@ -21,9 +21,9 @@ extension NodeStorm {
   func runCommand<Outcome>(
     on host: SimulatedHost, of cluster: NodeCluster, _ command: (Workbench) throws -> Outcome
   ) throws -> Outcome {
-    for _ in 0..<2 where world.deeds.contains(.interruptCommands) {
+    for _ in 0..<2 where world.actions.contains(.interruptCommands) {
       host.disk.operationsUntilPowerCut = Int.random(in: 0...80, using: &chance)
-      if (try? command(cluster.workbench(on: host))) == nil { accidents.insert(.deed(.interruptCommands)) }
+      if (try? command(cluster.workbench(on: host))) == nil { accidents.insert(.action(.interruptCommands)) }
       host.disk.operationsUntilPowerCut = nil
     }
     return try command(cluster.workbench(on: host))

@@ -5,7 +5,7 @@ import Settings
 import SimulatedMachine
 import Wire
 
-/// The deeds after which two clusters claim to be the same one.
+/// The actions after which two clusters claim to be the same one.
 extension Operator {
   /// The twin lives the history that is given up, while the nodes are down with the disks of the copy. So going back
   /// takes nothing from the workloads' clients, and all their invariants must hold across it.
@@ -30,7 +30,7 @@ extension Operator {
   }
 
   private func copyDirectories() throws -> Twin {
-    stop(storm.present, patience: random.chance(0.5) ? .zero : .seconds(3))
+    stop(storm.present, timeout: random.chance(0.5) ? .zero : .seconds(3))
     return try Twin(of: storm, seed: random.next())
   }
 

@@ -3,7 +3,7 @@ import Broker
 import NodeConfiguration
 import Primitives
 
-/// The deeds that change settings, the bucket and clocks.
+/// The actions that change settings, the bucket and clocks.
 extension Operator {
   var offSettings: [String] { WorldFeature.allCases.filter(storm.world.features.contains).flatMap(\.offSettings) }
 
@@ -61,7 +61,7 @@ extension Operator {
   func deleteManifest() throws {
     try awaitBackup()
     guard let bucket = cluster.bucket, let id = region.leader(of: Self.drafts)?.replica.id else { return }
-    stop(storm.present, patience: .zero)
+    stop(storm.present, timeout: .zero)
     // Requests may still be on their way to the bucket.
     storm.run(for: .seconds(1))
     let keys = (cluster.manifest(of: id)?.pieces ?? []).map { cluster.layout.key(of: $0, in: id) }

@@ -2,9 +2,9 @@ import Broker
 import Primitives
 import Wire
 
-/// The person who does the `Deed`s of a history, and writes records of their own before and after each.
+/// The person who does the `OperatorAction`s of a history, and writes records of their own before and after each.
 ///
-/// - O1: after each deed, the cluster becomes healthy, takes writes, and its backup becomes current.
+/// - O1: after each action, the cluster becomes healthy, takes writes, and its backup becomes current.
 /// - O2: each of the operator's acknowledged records is at its offset, and the logs have none of a `Twin`. No
 ///   producer gets an id that a twin has given out.
 /// - O3: a restore does not take over the objects of a cluster that runs.
@@ -37,23 +37,23 @@ final class Operator: Workload {
 
   func finish() throws { try checkRecords() }
 
-  func perform(_ deed: Deed) throws {
-    guard let steps = steps(of: deed) else { return }
+  func perform(_ action: OperatorAction) throws {
+    guard let steps = steps(of: action) else { return }
     try quietDown()
-    cluster.narrate("the operator's deed: \(deed)")
+    cluster.narrate("the operator's action: \(action)")
     try steps()
     try write()
     try awaitBackup()
     try checkRecords()
     storm.bucket?.isClaimed = false
     storm.bucket?.deletedByTwin = nil
-    storm.accidents.insert(.deed(deed))
+    storm.accidents.insert(.action(action))
     letAccidentsHappen()
   }
 
   /// Nil if there is nothing to do now.
-  private func steps(of deed: Deed) -> (() throws -> Void)? {
-    switch deed {
+  private func steps(of action: OperatorAction) -> (() throws -> Void)? {
+    switch action {
     case .restartInTurn: return { try self.restartInTurn(self.storm.present) }
     case .goBackToCopy: return goBackToCopy
     case .startCopyBeside: return startCopyBeside
@@ -71,7 +71,7 @@ final class Operator: Workload {
     }
   }
 
-  // MARK: around each deed
+  // MARK: around each action
 
   /// Ends the accidents, while the clients go on. The guides ask for a healthy cluster before nodes are stopped.
   private func quietDown() throws {
@@ -123,14 +123,14 @@ final class Operator: Workload {
 
   // MARK: stopping and starting
 
-  /// Asks the nodes to stop, and kills those that still run after `patience`. They stay down until `start`.
-  func stop(_ nodes: [Int], patience: TimeSpan = .seconds(3)) {
+  /// Asks the nodes to stop, and kills those that still run after `timeout`. They stay down until `start`.
+  func stop(_ nodes: [Int], timeout: TimeSpan = .seconds(3)) {
     storm.keptDown.formUnion(nodes)
     for index in nodes {
       guard let node = cluster.nodes[index] else { continue }
       cluster.hosts[index].process?.control.submit { node.stop("asked to") }
     }
-    storm.run(for: patience) { nodes.allSatisfy { cluster.hosts[$0].process == nil } }
+    storm.run(for: timeout) { nodes.allSatisfy { cluster.hosts[$0].process == nil } }
     for index in nodes { region.kill(index) }
   }
 

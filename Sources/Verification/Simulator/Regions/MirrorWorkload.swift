@@ -43,7 +43,7 @@ final class MirrorWorkload: Workload {
     if storm.world.hasClients {
       // Each cluster would apply its retention at other times, so the copies could not be compared.
       pair.east.delete(topic: "brief")
-      try history.mendCopies()
+      try history.repairMirrorTopics()
       storm.clients.slowness = storm.world.slowness.amidAccidents
       history.clients.startWriters()
       storm.bucket?.goOn()
@@ -60,7 +60,7 @@ final class MirrorWorkload: Workload {
     for bucket in buckets { bucket.calmDown() }
     if pair.conditions.localRetention != nil { try tiers.check() }
     if pair.counters.cuts > 0 { storm.accidents.insert(.linkOutage) }
-    if pair.counters.killedCommands > 0 { storm.accidents.insert(.deed(.interruptCommands)) }
+    if pair.counters.killedCommands > 0 { storm.accidents.insert(.action(.interruptCommands)) }
   }
 
   func count(into counters: inout WorldCounters) { counters.mirror = pair.counters }
@@ -96,7 +96,7 @@ extension NodeWorld {
   mutating func addMirror(seed: UInt64) {
     var conditions = TieredRegionSimulation(seed: seed).world
     conditions.steps = 12
-    conditions.killsCommands = deeds.contains(.interruptCommands)
+    conditions.killsCommands = actions.contains(.interruptCommands)
     if !features.contains(.tiers) { conditions.localRetention = nil }
     switch conditions.incident {
     // It needs offsets with a single replica, which the accidents would lose.

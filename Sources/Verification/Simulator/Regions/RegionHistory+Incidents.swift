@@ -12,21 +12,21 @@ extension RegionHistory {
   private static let idleGroup = "auditors"
 
   /// Does what the guide says about topics that the source has deleted, created again or expired during the accidents.
-  func mendCopies() throws {
+  func repairMirrorTopics() throws {
     try pair.calmDown()
     for topic in west.image?.topics(ofMirror: east.name) ?? []
     where east.image?.topicID(topic.topic.name) != topic.mark.source {
       west.delete(topic: topic.topic.name)
     }
     let began = pair.now
-    var troubles: [MirrorReport.Trouble] = []
+    var problems: [MirrorReport.Problem] = []
     try pair.wait(for: "a complete or stopped mirror") {
       pair.world.run(for: .milliseconds(300))
-      troubles = west.mirrorStatus?.partitions.compactMap(\.trouble) ?? []
-      return troubles.contains { $0 != .deleted && $0 != .replaced } || mirror(in: west).completeUntil ?? 0 > began
+      problems = west.mirrorStatus?.partitions.compactMap(\.problem) ?? []
+      return problems.contains { $0 != .deleted && $0 != .replaced } || mirror(in: west).completeUntil ?? 0 > began
     }
-    try pair.require(!troubles.contains(.diverged), "M1: the mirror has diverged from a source that lost nothing")
-    if !troubles.isEmpty { try rejoin(west) }
+    try pair.require(!problems.contains(.diverged), "M1: the mirror has diverged from a source that lost nothing")
+    if !problems.isEmpty { try rejoin(west) }
     try catchUp()
     try invariants.checkCopies()
     try invariants.checkCompactedCopy()
@@ -79,7 +79,7 @@ extension RegionHistory {
     east.storm.isObserved = true
     clients.notes = kept
     for index in east.hosts.indices { east.start(index) }
-    if isNoticed { try pair.wait(for: "the stop", rule: "M1") { rowOfNotes?.trouble == .diverged } }
+    if isNoticed { try pair.wait(for: "the stop", rule: "M1") { rowOfNotes?.problem == .diverged } }
     let count = pair.any(0...4)
     clients.writeNotes(count)
     if isNoticed, count > 2, pair.random.chance(0.5) {
@@ -108,7 +108,7 @@ extension RegionHistory {
   private func deleteNotes() throws {
     east.delete(topic: notes.topic)
     clients.notes = []
-    try pair.wait(for: "the stored stop") { !mirror(in: west).stops.isEmpty && rowOfNotes?.trouble == .deleted }
+    try pair.wait(for: "the stored stop") { !mirror(in: west).stops.isEmpty && rowOfNotes?.problem == .deleted }
   }
 
   /// The first records of a topic come and go while west is down.
@@ -120,7 +120,7 @@ extension RegionHistory {
     pair.world.run(for: .seconds(4))
     let status = west.mirrorStatus
     try pair.calmDown()
-    try invariants.checkRecords(before: status?.completeUntil ?? 0, despite: status?.troubles ?? [])
+    try invariants.checkRecords(before: status?.completeUntil ?? 0, despite: status?.problems ?? [])
     clients.notes = []
     try rejoin(west)
   }

@@ -16,7 +16,7 @@ struct RegionHistory {
   var east: Region { pair.east }
   var west: Region { pair.west }
   private let places = RegionPair.places
-  private let patience = RegionOperator.patienceMilliseconds
+  private let timeout = RegionOperator.timeoutMilliseconds
 
   /// Both regions have them from the start, and take them away after west's takeover.
   private static let user = "app"
@@ -84,7 +84,7 @@ struct RegionHistory {
   func switchover(in target: Region, aborts: Bool = false) -> Switchover {
     var options = Switchover.Options()
     options.aborts = aborts
-    return Switchover(mirror(in: target), options, patienceMilliseconds: patience)
+    return Switchover(mirror(in: target), options, timeoutMilliseconds: timeout)
   }
 
   func switchOver(to target: Region) throws {
@@ -181,7 +181,7 @@ struct RegionHistory {
     try awaitPromotedLeaders()
     try invariants.check(outcome)
     if pair.conditions.incident == .deletion {
-      let isNamed = outcome.troubles.contains { $0.contains(RegionPair.notes.topic) } || outcome.silentPartitions > 0
+      let isNamed = outcome.problems.contains { $0.contains(RegionPair.notes.topic) } || outcome.silentPartitions > 0
       try pair.require(isNamed, "M9: the promotion does not name the deleted topic")
       west.delete(topic: RegionPair.notes.topic)
     }
@@ -260,7 +260,7 @@ struct RegionHistory {
     clients.notes = []
     try pair.calmDown()
     do {
-      let rejoin = Rejoin(mirror(in: east), discards: false, depth: .newest, patienceMilliseconds: patience)
+      let rejoin = Rejoin(mirror(in: east), discards: false, depth: .newest, timeoutMilliseconds: timeout)
       _ = try person.run(rejoin, in: east) { effect in
         try pair.require(effect.step == nil, "M9: a rejoin begins although it would bring a deleted topic back")
       }
@@ -276,7 +276,7 @@ struct RegionHistory {
     for discards in pair.random.chance(0.3) ? [false, true] : [true] {
       _ = try person.complete(
         in: region,
-        { Rejoin(mirror(in: region), discards: discards, depth: .everything, patienceMilliseconds: patience) },
+        { Rejoin(mirror(in: region), discards: discards, depth: .everything, timeoutMilliseconds: timeout) },
         afterEffect: afterEffect)
     }
     pair.heal()
@@ -286,7 +286,7 @@ struct RegionHistory {
   func verify(_ region: Region) throws {
     let outcome = try person.complete(
       in: region, hasFaults: false,
-      { Verification(mirror(in: region), depth: .everything, patienceMilliseconds: patience) }
+      { Verification(mirror(in: region), depth: .everything, timeoutMilliseconds: timeout) }
     ).outcome
     try pair.calmDown()
     try invariants.check(outcome, in: region)

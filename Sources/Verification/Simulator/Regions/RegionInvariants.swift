@@ -90,7 +90,7 @@ struct RegionInvariants {
   }
 
   func check(_ outcome: Promotion.Outcome) throws {
-    try checkRecords(before: outcome.status.completeUntil ?? 0, despite: outcome.troubles)
+    try checkRecords(before: outcome.status.completeUntil ?? 0, despite: outcome.problems)
     try checkRights(before: outcome.status.rightsCopiedAt ?? 0)
     let (logs, named) = (west.logs, Set(outcome.partialTransactions.map(\.producer)))
     for transaction in clients.transactions where Set(transaction.records.map { $0.isVisible(in: logs) }).count > 1 {
@@ -105,12 +105,12 @@ struct RegionInvariants {
     }
   }
 
-  func checkRecords(before moment: Int64, despite troubles: [String]) throws {
+  func checkRecords(before moment: Int64, despite problems: [String]) throws {
     let logs = west.logs
     for record in clients.acknowledged where !record.isAmong(logs) {
       pair.counters.lostRecords += 1
       try pair.require(
-        record.at >= moment || troubles.contains { $0.contains(record.place.topic) },
+        record.at >= moment || problems.contains { $0.contains(record.place.topic) },
         "M3: \(record.place) lacks offset \(record.offset), from before \(moment)")
     }
   }

@@ -15,7 +15,7 @@ final class RegionOperator: Workstation {
   private let pair: RegionPair
   private var lastProgress = ""
 
-  static let patienceMilliseconds: Int64 = 15_000
+  static let timeoutMilliseconds: Int64 = 15_000
 
   init(_ pair: RegionPair) { self.pair = pair }
 
@@ -26,7 +26,7 @@ final class RegionOperator: Workstation {
     pair.tell("the operator begins a \(Machine.self) in \(here.name)")
     unsynced = [:]
     let runner = ProcedureRunner(
-      here: here, source: pair.other(than: here), on: self, patienceMilliseconds: Self.patienceMilliseconds)
+      here: here, source: pair.other(than: here), on: self, timeoutMilliseconds: Self.timeoutMilliseconds)
     runner.afterEffect = afterEffect
     return try runner.run(procedure)
   }

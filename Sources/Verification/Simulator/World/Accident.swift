@@ -1,7 +1,7 @@
 /// Something that may happen to a cluster, whichever features it uses.
 package enum Accident: Hashable, Sendable, CustomStringConvertible {
   case event(NodeDisturbance)
-  case deed(Deed)
+  case action(OperatorAction)
   case bucketOutage
   /// The link between two regions is cut.
   case linkOutage
@@ -11,13 +11,13 @@ package enum Accident: Hashable, Sendable, CustomStringConvertible {
   case damagedSnapshot
 
   static let all: [Accident] =
-    NodeDisturbance.allCases.filter { !$0.isWork }.map(event) + Deed.allCases.map(deed)
+    NodeDisturbance.allCases.filter { !$0.isWork }.map(event) + OperatorAction.allCases.map(action)
     + [.bucketOutage, .linkOutage, .driftingClocks, .damagedSnapshot]
 
   package var description: String {
     switch self {
     case .event(let kind): "\(kind)"
-    case .deed(let deed): "\(deed)"
+    case .action(let action): "\(action)"
     case .bucketOutage: "bucketOutage"
     case .linkOutage: "linkOutage"
     case .driftingClocks: "driftingClocks"

@@ -11,7 +11,7 @@ protocol Workload: AnyObject {
   func work() throws
   /// Checks a running node, many times a second.
   func look(at node: Node, _ index: Int)
-  /// Ends its own faults and orders, because the operator is about to do a `Deed`.
+  /// Ends its own faults and orders, because the operator is about to do a `OperatorAction`.
   func calmDown() throws
   /// Takes them up again.
   func goOn()

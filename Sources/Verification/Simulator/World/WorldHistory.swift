@@ -1,7 +1,7 @@
 import Primitives
 
 /// One history of whole nodes. They form a cluster, and the features' workloads begin. Then there are accidents and the
-/// operator's deeds, and no promise may be broken. Finally the cluster must become healthy and serve everybody.
+/// operator's actions, and no promise may be broken. Finally the cluster must become healthy and serve everybody.
 struct WorldHistory {
   private let storm: NodeStorm
   private let person: Operator?
@@ -9,7 +9,7 @@ struct WorldHistory {
 
   init(_ world: NodeWorld, seed: UInt64, narrates: Bool) throws {
     storm = try NodeStorm(world, seed: seed, narrates: narrates)
-    person = world.deeds.isEmpty ? nil : Operator(storm)
+    person = world.actions.isEmpty ? nil : Operator(storm)
     // Growth is first, because it may begin with a single node. The mirror is last, because it leaves the cluster.
     if world.features.contains(.growth) { storm.workloads.append(GrowthWorkload(storm)) }
     if let person { storm.workloads.append(person) }
@@ -23,7 +23,8 @@ struct WorldHistory {
 
   func run() -> SimulationOutcome<WorldCounters> {
     defer { storm.end() }
-    storm.cluster.narrate("features: \(world.features.map { "\($0)" }.sorted()); deeds: \(world.deeds.map { "\($0)" })")
+    storm.cluster.narrate(
+      "features: \(world.features.map { "\($0)" }.sorted()); actions: \(world.actions.map { "\($0)" })")
     do { try live() } catch { storm.invariants.broken((error as? Violation)?.text ?? "S1: \(error)") }
     var counters = WorldCounters()
     counters.nodes = storm.invariants.counters
@@ -57,10 +58,10 @@ struct WorldHistory {
     storm.scheduleDisturbances()
     storm.standby?.scheduleDisturbances()
     try tellWorkloads { try $0.work() }
-    let stretch = TimeSpan(nanoseconds: world.safetyPhase.nanoseconds / Int64(world.deeds.count + 1))
+    let stretch = TimeSpan(nanoseconds: world.safetyPhase.nanoseconds / Int64(world.actions.count + 1))
     storm.run(for: stretch)
-    for deed in world.deeds {
-      try person?.perform(deed)
+    for action in world.actions {
+      try person?.perform(action)
       storm.run(for: stretch)
     }
   }

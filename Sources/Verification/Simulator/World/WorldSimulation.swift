@@ -20,7 +20,7 @@ extension WorldPreset where World == NodeWorld {
   package var conditions: NodeWorld { world }
 }
 
-/// The whole world: a seed chooses any features and, independently of them, any accidents and deeds.
+/// The whole world: a seed chooses any features and, independently of them, any accidents and actions.
 package struct WorldSimulation: WorldPreset {
   package typealias Counters = WorldCounters
 
@@ -39,7 +39,7 @@ package struct WorldSimulation: WorldPreset {
     world.showsAddresses = true
     world.windowUpdateBytes = 16 << 10
     world.safetyPhase = .seconds(6)
-    // Each choice has a stream of its own, so a new feature or deed changes no other choice.
+    // Each choice has a stream of its own, so a new feature or action changes no other choice.
     func isChosen(_ name: String, _ probability: Double) -> Bool {
       var draw = RandomSource(seed: seed).stream("uses \(name)")
       return draw.chance(probability)
@@ -51,14 +51,14 @@ package struct WorldSimulation: WorldPreset {
     // The costly features share a quarter of the seeds, so that they are rare and still meet each other.
     let ofCostly = isChosen("costly features", 0.25) ? 0.5 : 0
     world.features = Set(WorldFeature.allCases.filter { isChosen("\($0)", $0.isCostly ? ofCostly : 0.45) })
-    world.deeds = Deed.allCases.filter { isChosen("\($0)", 0.2) }
+    world.actions = OperatorAction.allCases.filter { isChosen("\($0)", 0.2) }
   }
 
   /// Adds what the features need, and leaves out what they exclude.
   package var conditions: NodeWorld {
     var world = world
     var draw = RandomSource(seed: seed).stream("features")
-    world.deeds.shuffle(using: &draw)
+    world.actions.shuffle(using: &draw)
     world.settings.append("log.retention.ms=-1")
     if world.features.contains(.transactions) { world.add(.startTransactor, every: 200) }
     if world.features.contains(.groups) { world.add(.startConsumer, every: 300) }
@@ -88,11 +88,11 @@ package struct WorldSimulation: WorldPreset {
   /// The invariants that notice another history's records, or a backup that they have halted.
   private static let mixedHistories: Set = ["O1", "O2", "P4", "P5", "P11", "P14", "P18", "B1", "B2", "B3", "B5"]
 
-  /// A short history with a bucket, one deed, and no accident of a machine.
-  private static func only(_ deed: Deed) -> @Sendable (inout NodeWorld) -> Void {
+  /// A short history with a bucket, one action, and no accident of a machine.
+  private static func only(_ action: OperatorAction) -> @Sendable (inout NodeWorld) -> Void {
     { world in
       world.features = [.tiers, .backup]
-      world.deeds = [deed]
+      world.actions = [action]
       world.disturbances.removeAll { $0.kind != .produce }
       world.safetyPhase = .seconds(3)
     }
@@ -110,7 +110,7 @@ extension NodeWorld {
   mutating func leaveOutExcludedAccidents() {
     let excluded = Encounter.all.filter { features.contains($0.feature) && $0.exclusion != nil }.map(\.accident)
     disturbances.removeAll { excluded.contains(.event($0.kind)) }
-    deeds.removeAll { excluded.contains(.deed($0)) }
+    actions.removeAll { excluded.contains(.action($0)) }
     if excluded.contains(.driftingClocks) {
       clockRates = NodeWorld().clockRates
       wallClockSkews = NodeWorld().wallClockSkews

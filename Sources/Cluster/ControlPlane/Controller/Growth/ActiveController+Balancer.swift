@@ -8,9 +8,9 @@ extension ActiveController {
   /// A broker receives two replicas at a time, or more if they are small.
   private static let (mostMoves, mostSmallMoves, smallBytes) = (2, 8, Int64(8 << 20))
   /// How long the balancer waits for a broker whose id is reserved, and for more brokers after the last one came.
-  private static let (patienceForJoiner, patienceForMore) = (TimeSpan.seconds(15), TimeSpan.seconds(2))
+  private static let (joinTimeout, settleDelay) = (TimeSpan.seconds(15), TimeSpan.seconds(2))
   /// A move is cancelled if its target is down or full for so long.
-  private static let patienceForTarget = TimeSpan.seconds(10)
+  private static let targetTimeout = TimeSpan.seconds(10)
 
   /// The settings for all brokers, and then those of this controller's file.
   private var sharedSettings: SettingSources {
@@ -57,7 +57,7 @@ extension ActiveController {
     let isOtherExpected = image.standings.contains {
       $0.value == .joining && $0.key != id && image.incarnation(of: $0.key) == nil
     }
-    balancer.heldUntil = max(now + Self.patienceForMore, isOtherExpected ? balancer.heldUntil : .zero)
+    balancer.heldUntil = max(now + Self.settleDelay, isOtherExpected ? balancer.heldUntil : .zero)
     balancer.planAgain(at: now)
     return isExpected ? [] : [record(.joining, of: id)]
   }
@@ -66,7 +66,7 @@ extension ActiveController {
   mutating func noteOrder(_ name: String, _ value: String?, at now: Instant) {
     let isNode = NodeSettings.node(named: name) != nil
     if isNode, value == NodeStanding.joining.rawValue || value == NodeSettings.readmitted {
-      balancer.heldUntil = now + Self.patienceForJoiner
+      balancer.heldUntil = now + Self.joinTimeout
     } else if isNode || name.hasPrefix(Setting.streamsocialBalance.name) {
       balancer.planAgain(at: now)
     }
@@ -221,7 +221,7 @@ extension ActiveController {
       }
       if isOurs, isFailing { failing[id] = balancer.failingSince[id] ?? now }
       let isHopeless =
-        before.addingReplicas.contains(where: image.isRetiring) || now >= (failing[id] ?? now) + Self.patienceForTarget
+        before.addingReplicas.contains(where: image.isRetiring) || now >= (failing[id] ?? now) + Self.targetTimeout
       if flaw("hopeless moves stay") { continue }
       guard isHopeless, builder.cancelReassignment(), builder.keepsEnough(of: builder.replicas),
         let record = builder.build(mayLead: image.isActive)

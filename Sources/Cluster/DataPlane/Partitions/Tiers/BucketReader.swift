@@ -222,7 +222,7 @@ extension HostedPartition {
 
   /// The block's aborted transactions. After a cut its index may be wrong about markers that the segments have.
   func abortedTransactions(in block: Block) throws(LogError) -> [AbortedTransaction] {
-    if let manifest = data.tiers?[self].uploads?.manifest, manifest.unrevisedCut == nil { return block.aborted }
+    if let manifest = data.tiers?[self].uploads?.manifest, manifest.unrevisedTruncation == nil { return block.aborted }
     let start = log.localStartOffset
     return try block.aborted.filter { $0.lastOffset < start } + log.abortedTransactions(from: start, to: start)
   }

@@ -13,7 +13,7 @@ final class MarkersHandler {
   /// The number of the newest connection of each coordinator, by its broker.
   private var newest: [BrokerID: Int] = [:]
   /// How long a response waits for replicas. The responses about other transactions wait behind it.
-  private static let patience = TimeSpan.seconds(2)
+  private static let timeout = TimeSpan.seconds(2)
 
   init(_ partitions: HostedPartitions) { self.partitions = partitions }
 
@@ -75,7 +75,7 @@ final class MarkersHandler {
     }
     finish(1)
     guard waiting > 0 else { return }
-    data.deadlines.add(data.now + Self.patience, isWanted: { waiting > 0 }, { finish(waiting) })
+    data.deadlines.add(data.now + Self.timeout, isWanted: { waiting > 0 }, { finish(waiting) })
   }
 }
 

@@ -76,7 +76,7 @@ final class LogsHandler {
         response.isBucketMissing = isBucketMissing
         response.bucket = bucket
         response.power = powerReport
-        response.loginTrouble = loginTrouble
+        response.authenticationError = loginTrouble
         response.report(shares: shareReports)
         response.storage = storageReport
         if let search { response.results = search.results() }

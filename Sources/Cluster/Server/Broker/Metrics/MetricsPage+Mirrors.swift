@@ -15,7 +15,7 @@ extension MetricsPage {
         { Double($0.missingRecords) }
       ),
       ("disconnected", "1 if the source has not answered for five seconds.", { $0.word == .disconnected ? 1 : 0 }),
-      ("troubles", "Kinds of problems that need an operator.", { Double($0.troubles.count) }),
+      ("troubles", "Kinds of problems that need an operator.", { Double($0.problems.count) }),
     ]
     for (name, help, value) in figures {
       page.metric("streamsocial_mirror_" + name, .gauge, help)

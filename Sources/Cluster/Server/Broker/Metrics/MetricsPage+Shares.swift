@@ -28,7 +28,7 @@ extension MetricsPage {
     }
     page.metric("streamsocial_share_dead_letters_failing", .gauge, "1 while its dead letters cannot be written.")
     for group in data.shares {
-      guard let reason = group.letterTrouble else { continue }
+      guard let reason = group.deadLetterError else { continue }
       page.sample(1, PrometheusLabels("group", group.group).adding("reason", reason))
     }
     writeShareLosses(data.shareLosses)

@@ -76,7 +76,7 @@ struct ListenerPasswords: Equatable {
       for setting in TokenSource.names.compactMap({ BrokerSettings.table[$0] }) {
         properties[setting.name] = configuration.value(setting, of: listener, for: mechanism)?.description
       }
-      do throws(LoginTrouble) {
+      do throws(AuthenticationError) {
         return .tokens(try TokenSource(properties: properties, options: module?.options ?? [:]))
       } catch { throw ConfigurationError("\(listener.name): other nodes use this listener, so \(error)") }
     }

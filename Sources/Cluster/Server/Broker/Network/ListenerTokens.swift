@@ -24,7 +24,7 @@ struct ListenerTokens {
     nodes = isForNodes ? nil : NodeUsers(configuration, besides: listener)
     let url = text(.saslOAuthBearerJWKSEndpointURL) ?? ""
     let providers = try configuration.loginProviders.required()
-    do throws(LoginTrouble) {
+    do throws(AuthenticationError) {
       supply = try providers.keys(
         at: url, ProviderAccess(options: configuration.loginModule(.oauthBearer, of: listener)?.options ?? [:]),
         renewingEvery: Double(value(.saslOAuthBearerJWKSEndpointRefreshMs)?.number ?? 0) / 1000, say: log.providerNews)

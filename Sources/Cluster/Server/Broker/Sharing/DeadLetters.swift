@@ -16,7 +16,7 @@ final class DeadLetters {
   typealias Done = (_ finished: [Range<Offset>], _ written: Int) -> Void
 
   /// Why the last attempt has failed. Nil if none has.
-  private(set) var trouble: String?
+  private(set) var failure: String?
   private let key: ShareKey
   private let partition: HostedPartition
   private let group: HostedShareGroup
@@ -46,7 +46,7 @@ final class DeadLetters {
     // The share-partition counts these records as lost.
     guard first.offsets.lowerBound >= partition.logStartOffset else { return done([], 0) }
     let target: Target
-    do throws(Trouble) { target = try self.target(named: topic) } catch { return retry(abandoned, error.reason, done) }
+    do throws(Failure) { target = try self.target(named: topic) } catch { return retry(abandoned, error.reason, done) }
     let offsets = first.offsets.lowerBound..<last.offsets.upperBound
     let end = partition.readableEnd(from: offsets.lowerBound, isReadCommitted: false)
     guard offsets.lowerBound < end else { return retry(abandoned, nil, done) }
@@ -71,9 +71,9 @@ final class DeadLetters {
           group.warn(
             "dead-letter loop refused", "partition=\(source) reason=\"the record has already been in \(topic)\"")
         }
-        send(letters, to: target) { trouble in
-          guard let trouble else { return done(Self.offsets(of: abandoned, below: letters.end), letters.count) }
-          self.retry(abandoned, trouble, done)
+        send(letters, to: target) { failure in
+          guard let failure else { return done(Self.offsets(of: abandoned, below: letters.end), letters.count) }
+          self.retry(abandoned, failure, done)
         }
       }
     }
@@ -86,7 +86,7 @@ final class DeadLetters {
   /// Without a reason, it only waits for the disk or the bucket.
   private func retry(_ abandoned: [SharePartition.Abandoned], _ reason: String?, _ done: @escaping Done) {
     failures += 1
-    trouble = reason ?? trouble
+    failure = reason ?? failure
     // The first failures are usually those of a topic that is being created, or of a new leader.
     if let reason, failures > 20 {
       group.warn("dead letters cannot be written", "partition=\(partition.name) reason=\"\(reason)\"")
@@ -103,24 +103,24 @@ final class DeadLetters {
     let mostBytes: Int
   }
 
-  private struct Trouble: Error { let reason: String }
+  private struct Failure: Error { let reason: String }
 
-  private func target(named name: String) throws(Trouble) -> Target {
+  private func target(named name: String) throws(Failure) -> Target {
     let cluster = data.cluster
     let settings = cluster.settings
     let prefix = settings.value(.deadLetterTopicNamePrefix)?.text ?? ""
-    if let problem = GroupSettings.problem(withDeadLetterTopic: name, prefix: prefix) { throw Trouble(reason: problem) }
+    if let problem = GroupSettings.problem(withDeadLetterTopic: name, prefix: prefix) { throw Failure(reason: problem) }
     let consent = TopicSettings.takesDeadLetters
     guard let topic = cluster.topic(named: name), !topic.partitions.isEmpty else {
       if settings.flag(.deadLetterAutoCreateTopicsEnable) { parts.automaticTopics.create(forDeadLetters: name) }
-      throw Trouble(reason: "the topic \(name) does not exist; create it with \(consent)=true")
+      throw Failure(reason: "the topic \(name) does not exist; create it with \(consent)=true")
     }
     guard cluster.image.setting(consent, ofTopic: name)?.flag == true else {
-      throw Trouble(reason: "the topic \(name) needs \(consent)=true")
+      throw Failure(reason: "the topic \(name) needs \(consent)=true")
     }
     let index = Int(key.partition.partition.rawValue) % topic.partitions.count
     guard let leader = cluster.liveLeader(of: topic.partitions[index]) else {
-      throw Trouble(reason: "\(name)-\(index) has no leader")
+      throw Failure(reason: "\(name)-\(index) has no leader")
     }
     return Target(
       name: name, id: TopicIDPartition(topic.id, PartitionID(Int32(index))), leader: leader,

@@ -11,7 +11,7 @@ struct ShareFigures: Sendable {
   private(set) var fullWindows: [(partition: TopicPartition, member: String?)] = []
   private(set) var waitingLetters: Int64 = 0
   /// Why dead letters cannot be written.
-  private(set) var letterTrouble: String?
+  private(set) var deadLetterError: String?
   /// Whether it needs records that cannot be downloaded.
   private(set) var waitsForBucket = false
 
@@ -22,7 +22,7 @@ struct ShareFigures: Sendable {
       guard let core = one.core else { continue }
       if core.isFull { fullWindows.append((one.partition.name, one.sessionAtStart?.memberID)) }
       waitingLetters += core.abandoned.reduce(0) { $0 + $1.offsets.length }
-      letterTrouble = letterTrouble ?? one.letters?.trouble
+      deadLetterError = deadLetterError ?? one.letters?.failure
       if let next = one.wanted(1), one.partition.bucketWithholds(next.offsets.lowerBound) { waitsForBucket = true }
     }
   }

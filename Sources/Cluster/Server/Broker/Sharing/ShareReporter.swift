@@ -44,7 +44,7 @@ final class ShareReporter {
     report.lost = figures.counts.lost
     report.deadLetters = figures.counts.deadLetters
     report.waitingLetters = figures.waitingLetters
-    report.letterTrouble = figures.letterTrouble.map {
+    report.deadLetterError = figures.deadLetterError.map {
       group.rules.deadLetterTopic.map(sees) == false ? "the reason concerns a topic that you may not describe" : $0
     }
     report.waitsForBucket = figures.waitsForBucket

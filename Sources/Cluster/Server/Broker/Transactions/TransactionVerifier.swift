@@ -23,7 +23,7 @@ final class TransactionVerifier {
   private let data: DataLoop
   private let local: AddPartitionsHandler
   /// How long a write waits for a coordinator that is missing or busy.
-  private static let patience = TimeSpan.seconds(2)
+  private static let timeout = TimeSpan.seconds(2)
 
   init(_ data: DataLoop, _ network: BrokerNetwork, local: AddPartitionsHandler) {
     (self.data, self.local) = (data, local)
@@ -33,7 +33,7 @@ final class TransactionVerifier {
   /// Calls `done`, perhaps at once, with the errors of the partitions that must not be written to. COORDINATOR_NOT_AVAILABLE
   /// means that the client should try again.
   func verify(_ writes: Writes, _ done: @escaping ([TopicPartition: ErrorCode]) -> Void) {
-    ask(writes, refused: [:], failures: 0, until: data.now + Self.patience, done)
+    ask(writes, refused: [:], failures: 0, until: data.now + Self.timeout, done)
   }
 
   private func ask(

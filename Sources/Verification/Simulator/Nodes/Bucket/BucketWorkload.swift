@@ -19,7 +19,7 @@ final class BucketWorkload: Workload {
   private(set) var swallowed: Set<String> = []
   /// Whether the operator has just claimed the bucket from another history.
   var isClaimed = false
-  /// A topic that a twin has deleted. Its objects may be gone until the operator's deed ends.
+  /// A topic that a twin has deleted. Its objects may be gone until the operator's action ends.
   var deletedByTwin: String?
   private unowned let storm: NodeStorm
   private var random: RandomSource

@@ -53,7 +53,7 @@ final class RestoreTrial {
   /// The history itself goes on.
   func loseEverything() throws {
     var settings = storm.world.settings
-    if storm.world.deeds.contains(.loseSettings) { settings.removeAll { !$0.contains("remote.") } }
+    if storm.world.actions.contains(.loseSettings) { settings.removeAll { !$0.contains("remote.") } }
     settings.append("log.retention.check.interval.ms=600000")
     let cluster = try NodeCluster(
       seed: storm.seed, settings: settings.joined(separator: "\n"), joiners: storm.world.joiners,
@@ -104,7 +104,7 @@ final class RestoreTrial {
     checkOffsets(cluster, leaders, findings)
     storm.queues?.check(restored: cluster, findings, reader)
     checkCatalog(of: cluster, at: findings.catalogAt ?? 0)
-    if storm.world.deeds.contains(.loseSettings) { try checkRetention(in: cluster) }
+    if storm.world.actions.contains(.loseSettings) { try checkRetention(in: cluster) }
   }
 
   /// Holds the restored nodes to the same rules as the old ones.
@@ -154,7 +154,7 @@ final class RestoreTrial {
     // Retention reaches the bucket only when the brokers have waited for a heartbeat of its owner.
     cluster.world.run(for: .seconds(15))
     guard let log = memos?.log, log.logEndOffset > .zero else { return }
-    storm.accidents.insert(.deed(.loseSettings))
+    storm.accidents.insert(.action(.loseSettings))
     invariants.require(log.logStartOffset == .zero, "B10: retention has deleted restored records of \(Operator.memos)")
   }
 
@@ -222,7 +222,7 @@ final class RestoreTrial {
         Offset(row.committedOffset) <= end ?? .zero,
         "B6: a restored group is at \(row.committedOffset), beyond \(end ?? .zero)")
       // A commit has the time of its coordinator's clock.
-      guard !storm.world.deeds.contains(.setClockWrong), !findings.groupsAhead.contains(request.groupId),
+      guard !storm.world.actions.contains(.setClockWrong), !findings.groupsAhead.contains(request.groupId),
         let moment = findings.completeAt, let then = past.first(where: { $0.at > moment }),
         let id = invariants.image.topicID("events")
       else { continue }

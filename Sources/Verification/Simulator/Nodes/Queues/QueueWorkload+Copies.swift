@@ -17,7 +17,7 @@ extension QueueWorkload {
     if !starts.isEmpty { history.counters.restores += 1 }
     let letters = Self.letters(among: leaders, reader)
     // A state has the time of its coordinator's clock.
-    let moment = storm.world.deeds.contains(.setClockWrong) ? .max : findings.completeAt ?? .max
+    let moment = storm.world.actions.contains(.setClockWrong) ? .max : findings.completeAt ?? .max
     for replica in leaders {
       guard let start = starts[replica.name] else { continue }
       let end = replica.log.logEndOffset

@@ -238,6 +238,6 @@ extension QueueWorkload {
 
   @Sendable private static func onlyQueues(_ world: inout NodeWorld) {
     world.features = [.queues, .compaction]
-    world.deeds = []
+    world.actions = []
   }
 }

@@ -1,5 +1,5 @@
 /// What the `Operator` does to a cluster: the steps of the guides, and the usual mistakes.
-package enum Deed: Sendable, CaseIterable {
+package enum OperatorAction: Sendable, CaseIterable {
   /// Restarts one node after the other, as for an upgrade.
   case restartInTurn
   /// Copies the directories, works on, and then returns to the copy.

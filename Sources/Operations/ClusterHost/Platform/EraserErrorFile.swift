@@ -1,7 +1,7 @@
 import Libc
 
 /// Why the eraser of a data directory cannot go on. It keeps that in a file, where `status` finds it.
-package struct EraserTrouble: Sendable {
+package struct EraserErrorFile: Sendable {
   private let path: String
 
   package init(inDataDirectory directory: String) { path = directory + "/platform/eraser.trouble" }
