@@ -33,8 +33,7 @@ public struct AcknowledgementError: Error, CustomStringConvertible {
   public var cause: BrokerError
 
   public var description: String {
-    let places = records.prefix(3).map { "\($0.record.topicPartition) offset \($0.record.offset)" }
-    let rest = records.count > 3 ? " and \(records.count - 3) more" : ""
-    return "the acknowledgement of \(places.joined(separator: ", "))\(rest) was not confirmed: \(cause)"
+    let places = records.map { "\($0.record.topicPartition) offset \($0.record.offset)" }
+    return "the acknowledgement of \(Text.list(places, limit: 3)) was not confirmed: \(cause)"
   }
 }

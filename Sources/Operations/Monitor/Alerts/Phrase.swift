@@ -1,4 +1,5 @@
 import CommandLineTool
+import Primitives
 
 /// Formats numbers and names for sentences.
 enum Phrase {
@@ -26,7 +27,7 @@ enum Phrase {
 
   /// "a, b, c and 7 more".
   static func list(_ items: [String], most: Int, separator: String = ", ") -> String {
-    items.prefix(most).joined(separator: separator) + (items.count > most ? " and \(items.count - most) more" : "")
+    Text.list(items, limit: most, separator: separator)
   }
 
   /// The first ids of nodes: "2, 5, 8, 11, 14, 17 and 11 more".

@@ -1,3 +1,5 @@
+import Primitives
+
 /// Why an erasure is not complete: brokers keep records of the platform outside of their logs. These may be the last
 /// copy of living records, too, so only their retention or an operator removes them.
 package struct CopiesSetAside: Error, CustomStringConvertible {
@@ -5,9 +7,8 @@ package struct CopiesSetAside: Error, CustomStringConvertible {
   package let places: [(broker: Int32, path: String)]
 
   package var description: String {
-    let named = places.prefix(10).map { "\($0.path) (broker \($0.broker))" }.joined(separator: ", ")
-    let more = places.count > 10 ? " and \(places.count - 10) more" : ""
-    return "the cluster at \(servers) has set records aside, which may still have erased words: \(named)\(more). "
+    let named = Text.list(places.map { "\($0.path) (broker \($0.broker))" }, limit: 10)
+    return "the cluster at \(servers) has set records aside, which may still have erased words: \(named). "
       + "They go after streamsocial.stray.retention.ms. To end that sooner, delete such a folder of a disk. For the "
       + "bucket, delete nothing, but lower the setting and restart the brokers. Then erase again"
   }

@@ -128,8 +128,7 @@ struct MirrorSession {
 
   /// A line for each of the first twenty items.
   static func bullets(_ items: [String]) -> [String] {
-    let rest = items.count > 20 ? ["and \(items.count - 20) more; --output json has all"] : []
-    return (items.prefix(20) + rest).map { "- \($0)" }
+    Text.abridged(items, limit: 20, hint: "; --output json has all").map { "- \($0)" }
   }
 
   static func notes(_ sentences: [String]) -> [String] { sentences.map { "Note: \($0)." } }

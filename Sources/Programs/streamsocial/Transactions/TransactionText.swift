@@ -11,11 +11,10 @@ enum TransactionText {
   static func table(_ known: [TransactionDescription], hanging: [OpenTransaction]) -> String {
     var table = Table(["ID", "STATE", ">PRODUCER", ">COORDINATOR", ">OPEN FOR", "PARTITIONS"])
     for transaction in known {
-      let places = transaction.partitions
-      let shown = places.prefix(3).map(\.description) + (places.count > 3 ? ["\(places.count - 3) more"] : [])
+      let shown = Text.list(transaction.partitions.map(\.description), limit: 3)
       table.add([
         transaction.id, transaction.state, "\(transaction.producerID)", "\(transaction.coordinator)",
-        transaction.startedAt.map(age) ?? "-", shown.isEmpty ? "-" : shown.joined(separator: ", "),
+        transaction.startedAt.map(age) ?? "-", shown.isEmpty ? "-" : shown,
       ])
     }
     for open in hanging { table.add(["-", Self.hanging, "\(open.producerID)", "-", "?", "\(open.partition)"]) }

@@ -140,8 +140,7 @@ struct RestoreText {
   }
 
   private func list(_ items: [String]) -> [String] {
-    let more = items.count > 20 ? ["  and \(items.count - 20) more; --output json lists all"] : []
-    return items.prefix(20).map { "  " + $0 } + more
+    Text.abridged(items, limit: 20, hint: "; --output json lists all").map { "  " + $0 }
   }
 
   static func ids(_ nodes: [BrokerID]) -> String { nodes.map { "\($0)" }.joined(separator: ", ") }
