@@ -44,6 +44,10 @@ extension ColumnMeanings {
         guard let record = Self.record(rest, separator) else { throw Mistake("line \(line): its quotes do not match") }
         used = record.bytes
         do throws(Mistake) { try add(record.cells, names) } catch { throw Mistake("line \(line): \(error.reason)") }
+        let isCut = rest[used - 1] != 0x0a && record.cells.count < names.count && record.cells.contains { !$0.isEmpty }
+        if isCut, let entry = entries.last, entry.meaning.isEmpty, entry.publicValues.isEmpty {
+          throw Mistake("line \(line): it may be truncated. Complete or remove the line")
+        }
       } else {
         layout = Self.layout(ofHeader: UnsafeBufferPointer(rebasing: rest[..<used]))
       }
@@ -75,6 +79,7 @@ extension ColumnMeanings {
     func cell(_ name: String) -> String { zip(names, cells).first { $0.0 == name }?.1 ?? "" }
     var entry = Entry(file: cell("file"), column: cell("column"), meaning: cell("meaning").lowercased())
     entry.publicValues = cell("public").split(separator: ",").map { Row.trimmed(String($0)) }
+    entry.remark = cell("remark")
     entry.type = Draft.type(named: cell("type"))
     guard cells.dropFirst(names.count).allSatisfy(\.isEmpty) else {
       throw Mistake("it has more fields than the header. Put quotes around several values, as in \"0,1\"")

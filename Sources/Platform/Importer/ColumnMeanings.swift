@@ -19,6 +19,8 @@ package struct ColumnMeanings: Sendable {
     /// Whether the meaning is another than the name has by itself.
     var renames: Bool { !["", "?"].contains(meaning) && ColumnNames.plain(meaning) != ColumnNames.plain(column) }
     var isCorrection: Bool { renames && meaning != "ignore" || !publicValues.isEmpty }
+    /// Whether it is as a dry run has written it, and changes nothing.
+    var isUncorrected: Bool { !remark.isEmpty && !renames && publicValues.isEmpty }
     var hidesRows: Bool { ColumnNames.usual[meaning]?.column.isMark == true }
   }
 
@@ -62,6 +64,27 @@ package struct ColumnMeanings: Sendable {
         text: "this import has no \(entry.file.isEmpty ? "file" : entry.file) with a column \(column). "
           + "Correct or remove that line",
         answers: [.allowPartial(if: "it is about another part of the export")])
+    }
+  }
+
+  /// A dry run lists every column, file by file. If such a table ends before an unknown column, it may have lost a rule.
+  /// A table that has only corrections gives no such evidence.
+  func questionsAboutTruncation(_ files: [ImportFile]) -> [ImportPlan.Question] {
+    guard entries.contains(where: \.isUncorrected) else { return [] }
+    return files.flatMap { file -> [ImportPlan.Question] in
+      let lines = places(for: file.source.name)
+      let own = lines.filter { !entries[$0].file.isEmpty }
+      guard own.isEmpty || own.last == entries.indices.last else { return [] }
+      let listed = Set(lines.map { ColumnNames.plain(entries[$0].column) })
+      let end = own.isEmpty ? nil : file.columns.all.lastIndex { listed.contains($0.key) }
+      let unlisted = file.columns.all.dropFirst(end ?? 0).filter { !listed.contains($0.key) && !$0.isInner }
+      return unlisted.filter { $0.place == nil && !$0.isIgnored && $0.rules.isEmpty }.map { column in
+        ImportPlan.Question(
+          file: "--columns",
+          text: "it may be truncated: it has no line for \(Mistake.quoted(column.name)) of \(file.source.name). "
+            + "Restore or add that line",
+          answers: [.init(option: "column", value: "\(column.name)=ignore", meaning: "the column hides nothing")])
+      }
     }
   }
 

@@ -60,9 +60,15 @@ public final class HistoryImport {
         if try !ledger.knows(Ledger.tellsLog) { try takeOverLedger(at: path, options) }
         let files = try survey(sources, options, times)
         if plan.questions.isEmpty { try prepareSteps(files, options) }
+        try options.platform.requireComplete()
         return plan.questions.isEmpty
       }
     }
+  }
+
+  /// Whether the ledger knows an earlier import. One that a question has stopped leaves an empty ledger.
+  package static func hasImported(ledger path: String) throws -> Bool {
+    try explainingErrors { try LedgerFile(path: path, isCopy: false).has("SELECT 1 FROM fact WHERE text = 'imported'") }
   }
 
   /// Prepares a new ledger, or one of an earlier release.
@@ -98,6 +104,7 @@ public final class HistoryImport {
 
   private func survey(_ sources: [ImportSource], _ options: ImportOptions, _ times: TimeReader) throws -> [ImportFile] {
     let names = sources.map { FileName($0.name) }
+    let hadHiddenUsers = !ledger.privateUsers.isEmpty || !ledger.hiddenUsers.isEmpty
     var files: [ImportFile] = []
     for source in sources {
       do {
@@ -116,7 +123,8 @@ public final class HistoryImport {
     for (file, summary) in zip(files, plan.files) { plan.meanings.add(file.columns, summary, plan.questions) }
     if plan.questions.isEmpty {
       let check = CompletenessCheck(files: files, emptyFiles: plan.emptyFiles, ledger: ledger, options: options)
-      plan.questions = try check.questions()
+      let history = HistoryCheck(files: files, ledger: ledger, options: options, hadHiddenUsers: hadHiddenUsers)
+      plan.questions = try check.questions() + history.run()
     }
     plan.keptHidden = try ledger.keptHiddenCount()
     // Mentions in posts need the handles.
@@ -163,6 +171,11 @@ public final class HistoryImport {
       return false
     }
     try ledger.note("imported")
+    for file in files {
+      for column in file.columns.all where column.isWellKnown && ColumnNames.usual[column.name] == nil {
+        try ledger.note(CompletenessCheck.fact(thatHidesRows: column, of: file))
+      }
+    }
     for rule in files.flatMap(\.columns.options.publicValues) {
       for value in rule.values { try ledger.note(Withdrawal.fact(thatIsPublic: value, in: rule.column)) }
     }

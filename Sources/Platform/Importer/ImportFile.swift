@@ -38,6 +38,19 @@ final class ImportFile {
 
   func reader() -> RowReader { RowReader(source, columns, layout) }
 
+  /// Reads the valid rows again, with ids in place of handles. Call it after all files were surveyed.
+  func eachDraft(_ ledger: Ledger, _ body: (Draft, Row, _ line: Int) throws -> Void) throws {
+    let reader = reader()
+    while let rows = try reader.next() {
+      for (line, found) in rows {
+        guard var fields = try? found.get(), var row = try? columns.row(&fields) else { continue }
+        try ledger.replaceHandles(in: &row)
+        guard let draft = try? Draft(row, in: self) else { continue }
+        try body(draft, row, line)
+      }
+    }
+  }
+
   /// Reads all rows. The ledger learns the handles, and the hidden users and posts.
   func survey(into plan: inout ImportPlan, _ ledger: Ledger, among others: [FileName]) throws {
     var (survey, reader) = try read(ledger)

@@ -46,6 +46,10 @@ public struct ImportOptions: Sendable {
   package var allowsPublishing = false
   /// Whether an imported follower of a private account is removed if the files no longer have the follow.
   package var removesMissingFollowers = false
+  /// Whether the app has lifted the blocks of earlier imports that the files no longer have.
+  package var allowsMissingBlocks = false
+  /// Whether the app's users may share their ids with simulated users.
+  package var allowsSimulatedUsers = false
   package var platform = PlatformState()
   package var meanings = ColumnMeanings()
   private(set) var publicValues: [PublicValues] = []

@@ -20,6 +20,10 @@ package struct PlatformState: Sendable {
   /// Whether a user has a profile, a post or a bond.
   package var isActive: @Sendable (UserID) throws -> Bool = { _ in false }
   package var contents: @Sendable ([PostID]) throws -> [PostID: Content] = { _ in [:] }
+  /// Whether `traffic` or `demo` has acted as users with low ids.
+  package var hasSimulatedUsers: @Sendable () -> Bool = { false }
+  /// Throws if the answers so far were incomplete, and the import depends on them.
+  package var requireComplete: @Sendable () throws -> Void = {}
 
   package init() {}
 

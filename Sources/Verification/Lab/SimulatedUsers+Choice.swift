@@ -13,6 +13,16 @@ extension SimulatedUsers {
     (try? await mayHaveRealUsers(servers)) == false ? .low : .reserved
   }
 
+  /// Whether this is one of the first 10,000 events of a run with low ids. Their ids have the run's start and their
+  /// number in the random bits, which a random id matches less than once in 10^11.
+  package static func startsLowRun(_ id: EventID, by user: UserID) -> Bool {
+    let identity = EventIdentity(id)
+    guard user.isNumber, user.number <= Traffic.userCount, identity.run > 0, identity.sequence < 10_000 else {
+      return false
+    }
+    return (0...Int64(identity.sequence) * 1000).contains(id.milliseconds - Int64(identity.run))
+  }
+
   private static func mayHaveRealUsers(_ servers: String) async throws -> Bool {
     let admin = try await Admin.connect(to: servers, end: .now + .seconds(15))
     // The platform may use a topic prefix.

@@ -32,6 +32,8 @@ private let tables: Export = [
   ),
 ]
 
+private let roomRule = "file,column,meaning,public\nposts.csv,room,,1"
+
 /// The same export with its rows and columns in another order. JSON leaves out empty members.
 private func shuffled(asJSON: Bool, _ random: inout RandomSource) -> Export {
   tables.shuffled(using: &random).map { name, text in
@@ -49,10 +51,12 @@ private func shuffled(asJSON: Bool, _ random: inout RandomSource) -> Export {
 }
 
 /// The app's ids of the posts and comments that a stranger could read at any point of the log.
-private func published(_ export: Export) throws -> Set<String> {
-  let bench = Bench(isStrict: true)
+private func published(
+  _ export: Export, columns: String = roomRule, on bench: Bench = Bench(isStrict: true)
+) throws -> Set<String> {
+  guard let table = try? meanings(columns) else { return [] }
   bench.options.isDryRun = true
-  bench.options.meanings = try meanings("file,column,meaning,public\nposts.csv,room,,1")
+  bench.options.meanings = table
   _ = try bench.run(export.map { ($0.name, Array($0.text.utf8)) })
   var hidden: Set<UserID> = []
   var visible: [PostID: String] = [:]
@@ -84,5 +88,60 @@ private func published(_ export: Export) throws -> Set<String> {
       export[index] = file
       #expect(try published(export).subtracting(allowed) == [], "\(file)")
     }
+  }
+}
+
+private func dropping(_ column: Substring, from table: String) -> String {
+  let lines = table.split(separator: "\n").map { $0.split(separator: ",", omittingEmptySubsequences: false) }
+  return lines.map { zip(lines[0], $0).filter { $0.0 != column }.map(\.1).joined(separator: ",") + "\n" }.joined()
+}
+
+/// The earlier import has none of the later one's users.
+@Test(arguments: UInt64(0)..<2) func noLaterExportPublishesByLosingItsUsersOrTheirColumns(_ seed: UInt64) throws {
+  var random = RandomSource(seed: seed)
+  let bench = Bench(isStrict: true)
+  _ = try bench.run("id,is_private,banned\n90,\(seed == 0),false\n", as: "users.csv")
+  let complete = shuffled(asJSON: false, &random)
+  #expect(try published(complete, on: bench) == ["post 1", "comment 2"])
+  #expect(try published(complete.filter { $0.name != "users.csv" }, on: bench) == [])
+  for columns: [Substring] in [["is_private"], ["banned"], ["is_private", "banned"]] {
+    let export: Export = complete.map { name, text in (name, columns.reduce(text) { dropping($1, from: $0) }) }
+    #expect(try published(export, on: bench) == [], "\(columns)")
+  }
+}
+
+@Test(arguments: UInt64(0)..<2) func noTruncatedColumnsFilePublishesWhatTheCompleteOneHides(_ seed: UInt64) throws {
+  var random = RandomSource(seed: seed)
+  // An id raises no question by itself.
+  let export: Export = shuffled(asJSON: false, &random).map {
+    ($0.name, $0.text.replacing("room", with: "category_id"))
+  }
+  let bench = Bench(isStrict: true)
+  let allowed = try published(export, columns: roomRule.replacing("room", with: "category_id"), on: bench)
+  let table = bench.plan.meanings.table
+  #expect(try published(export, columns: table) == allowed && allowed.count == 2)
+  let firstLines = table.split(separator: "\n").prefix(2).joined(separator: "\n").count
+  for end in table.indices.dropFirst(firstLines) where ",\n".contains(table[end]) {
+    let cut = String(table[...end])
+    #expect(try published(export, columns: cut).subtracting(allowed) == [], "\(cut)")
+  }
+}
+
+@Test(arguments: UInt64(0)..<2) func aBlocksFileThatLosesAnImportedBlockStopsTheImport(_ seed: UInt64) throws {
+  var random = RandomSource(seed: seed)
+  let bench = Bench(isStrict: true)
+  func stores(_ blocks: ArraySlice<String>) throws -> Bool {
+    let table = "user_id,target_id\n" + blocks.joined()
+    return try !bench.run(files: ["users.csv": "id,name\n1,One\n2,Two\n", "blocks.csv": table]).isEmpty
+  }
+  let earlier = ["1,3\n", "1,4\n", "2,3\n"]
+  #expect(try stores(earlier[...]))
+  let later = (earlier + ["2,5\n", "1,6\n"]).shuffled(using: &random)
+  for cut in (0...later.count).map({ later.prefix($0) }) {
+    #expect(try stores(cut) == earlier.allSatisfy { cut.contains($0) }, "\(cut)")
+  }
+  for isAllowed in [true, false] {
+    bench.options.allowsMissingBlocks = isAllowed
+    #expect(try stores(later.prefix(1)), "the answer is remembered")
   }
 }

@@ -86,3 +86,20 @@ func onlyAFlagPublishesAHiddenAccount(_ column: String, losesLedger: Bool) throw
   #expect(try bench.run(file).isEmpty && bench.answers == ["category_id=ignore"])
   #expect(throws: HistoryImport.Failure.self) { try meanings("file,column,meaning,public\n") }
 }
+
+@Test func aForgottenMeaningStopsTheNextImport() throws {
+  let bench = Bench(isStrict: true)
+  let file = posts("category_id", ["", "1"])
+  bench.options.meanings = try meanings("file,column,meaning,public\nposts.csv,category_id,hidden,")
+  #expect(try bench.run(file).texts == ["p1"])
+  bench.options.meanings = ColumnMeanings()
+  #expect(try bench.run(file).isEmpty && bench.answers == ["category_id=ignore"])
+}
+
+@Test(arguments: ["id,name\n7,Seven\n", "id,deleted\n7,f\n8,f\n"], ["is_private", "banned"])
+func aLostColumnIsNoticedWithoutTheLedger(_ users: String, _ column: String) throws {
+  let bench = Bench(isStrict: true)
+  bench.store(try Bench().run("id,\(column)\n8,t\n", as: "users.csv"))
+  #expect(try bench.run(files: ["users.csv": users, "posts.csv": onePost]).isEmpty)
+  #expect(bench.plan.questions.map(\.file) == ["users"])
+}

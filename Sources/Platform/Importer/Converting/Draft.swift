@@ -131,8 +131,10 @@ struct Draft {
   /// Beside a follower and without a target, the user is the one who is followed.
   var target: String? { row[.target] ?? (row[.follower] == nil ? nil : row[.user]) }
 
+  var targetUser: UserID? { try? Self.user(target, "target_id") }
+
   /// Nil unless it is a follow.
-  var followed: UserID? { type == .follow ? try? Self.user(target, "target_id") : nil }
+  var followed: UserID? { type == .follow ? targetUser : nil }
 
   /// The row's time as it is written.
   static func time(of row: Row) -> String? {

@@ -187,8 +187,10 @@ final class Ledger {
 
   /// Whether no import has published anything of this living user.
   func isNew(_ user: UserID) throws -> Bool {
-    try !file.has("SELECT 1 FROM member WHERE id = ?", user.description) && !deletions.has(user)
+    try !isMember(user) && !deletions.has(user)
   }
+
+  func isMember(_ user: UserID) throws -> Bool { try file.has("SELECT 1 FROM member WHERE id = ?", user.description) }
 
   /// Whether something of the user is published, this import has the user's row, or the account is private.
   func isKnown(_ user: UserID) throws -> Bool {

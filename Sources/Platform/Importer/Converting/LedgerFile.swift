@@ -25,6 +25,8 @@ final class LedgerFile {
     "marked_post": "key TEXT PRIMARY KEY, cause TEXT NOT NULL, exported INTEGER NOT NULL",
     "private_post": "id TEXT PRIMARY KEY, owner TEXT NOT NULL",
     "content": "app_id TEXT, id TEXT, hash INTEGER NOT NULL, exported INTEGER NOT NULL, PRIMARY KEY (app_id, id)",
+    "block": "user TEXT, target TEXT, PRIMARY KEY (user, target)",
+    "user_columns": "keys TEXT PRIMARY KEY",
     "fact": "text TEXT PRIMARY KEY",
   ]
 

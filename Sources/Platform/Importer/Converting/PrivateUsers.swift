@@ -57,6 +57,12 @@ final class PrivateUsers {
     return try !file.has("SELECT 1 FROM newly_private WHERE id = ?", user.description)
   }
 
+  /// Whether the account is locked by a column that has none of these keys.
+  func isLocked(_ user: UserID, byNoneOf keys: Set<String>) throws -> Bool {
+    guard let lock = try lockID(of: user) else { return false }
+    return !keys.contains { Self.id(user, $0) == lock }
+  }
+
   func unlock(_ user: UserID) throws {
     try file.run("DELETE FROM private_user WHERE id = ?", user.description)
     try file.run("DELETE FROM stored_lock WHERE id = ?", user.description)

@@ -6,6 +6,8 @@ final class UserRoster {
   private let file: LedgerFile
   /// A file's name for each table. Files with the same columns that hide users are parts of one table.
   private var tables: [String: String] = [:]
+  /// The keys of the columns that can hide users.
+  private(set) var markKeys: Set<String> = []
 
   init(_ file: LedgerFile) throws {
     self.file = file
@@ -15,8 +17,9 @@ final class UserRoster {
   var isEmpty: Bool { tables.isEmpty }
 
   func add(_ user: UserID, _ fields: [Field], in source: ImportFile) throws {
-    guard !source.columns.options.allowsPartial else { return }
     let marks = fields.filter(\.column.canMark).map(\.column.key)
+    markKeys.formUnion(marks)
+    guard !source.columns.options.allowsPartial else { return }
     // JSON has no header, and may have `is_private` only in the rows that were cut off.
     let table = source.isJSON ? "JSON" : marks.sorted().joined(separator: ",")
     guard source.isJSON || !marks.isEmpty else { return }

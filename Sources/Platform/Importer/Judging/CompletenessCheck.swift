@@ -10,10 +10,15 @@ struct CompletenessCheck {
   /// For files that were read without a question.
   func questions() throws -> [ImportPlan.Question] {
     var questions = options.meanings.questions(about: files, allowsPartial: options.allowsPartial)
+    if questions.isEmpty { questions = options.meanings.questionsAboutTruncation(files) }
     if !options.allowsPartial { questions += aboutUnusedOptions + aboutEmptyFiles + aboutTruncation }
-    if !options.allowsPartial { questions += try aboutMissingUserTable() }
     if !options.allowsPublishing { questions += aboutDroppedColumns }
     return try questions + aboutForgottenRules() + aboutMissingRows()
+  }
+
+  /// The ledger's note that an option has given the column a meaning such as `hidden`.
+  static func fact(thatHidesRows column: FileColumn, of file: ImportFile) -> String {
+    "hides \(file.columns.usualType?.rowName ?? "row")\t\(column.key)"
   }
 
   private func rowType(of file: String) -> EventType? { options.types[file] ?? FileName(file).type }
@@ -43,11 +48,13 @@ struct CompletenessCheck {
     for file in files {
       for column in file.columns.all where column.place == nil && !column.isIgnored && !ruled.contains(column.key) {
         let prefix = Withdrawal.fact(thatIsPublic: "", in: column.key)
-        guard try ledger.file.has("SELECT 1 FROM fact WHERE instr(text, ?) = 1", prefix) else { continue }
+        let hadRule = try ledger.file.has("SELECT 1 FROM fact WHERE instr(text, ?) = 1", prefix)
+        guard try hadRule || ledger.knows(Self.fact(thatHidesRows: column, of: file)) else { continue }
         questions.append(
           ImportPlan.Question(
             file: file.source.name,
-            text: "an earlier import filtered by \(Mistake.quoted(column.name)). Repeat its --public or --columns",
+            text:
+              "an earlier import filtered by \(Mistake.quoted(column.name)). Repeat its --public, --column or --columns",
             answers: [.init(option: "column", value: "\(column.name)=ignore", meaning: "the column hides nothing")]))
       }
     }
@@ -65,32 +72,6 @@ struct CompletenessCheck {
           + "Export it with that column",
         answers: [.init(option: "allow-publish", value: "", meaning: "all that these files show as public is public")])
     }
-  }
-
-  /// An author whom an earlier import has hidden shows that the app hides users, so a new author may be hidden, too.
-  private func aboutMissingUserTable() throws -> [ImportPlan.Question] {
-    let describesAuthors = files.flatMap(\.columns.all).contains { $0.person != nil }
-    let hidesUsers = !ledger.privateUsers.isEmpty || !ledger.hiddenUsers.isEmpty
-    guard hidesUsers, ledger.roster.isEmpty, !describesAuthors else { return [] }
-    var hasHiddenAuthor = false
-    var newAuthor: UserID?
-    for file in files where file.types.contains(.post) {
-      try eachDraft(in: file) { draft, row, _ in
-        guard draft.type == .post else { return }
-        if try ledger.privateUsers.has(draft.user) || ledger.hiddenUsers.has(draft.user) {
-          hasHiddenAuthor = true
-        } else if newAuthor == nil, row.mark == nil, try ledger.isNew(draft.user) {
-          newAuthor = draft.user
-        }
-      }
-    }
-    guard hasHiddenAuthor, let newAuthor else { return [] }
-    let question = ImportPlan.Question(
-      file: "users",
-      text: "no file says whether the new author \(Mistake.quoted(newAuthor.description)) is private or banned, "
-        + "as other authors are. Add the file of users, with the columns that hide them",
-      answers: [.allowPartial(if: "all new authors are public")])
-    return [question]
   }
 
   private var aboutEmptyFiles: [ImportPlan.Question] {
@@ -137,7 +118,7 @@ struct CompletenessCheck {
 
   private func crossCheck(_ file: ImportFile) throws -> ImportPlan.Question? {
     var question: ImportPlan.Question?
-    try eachDraft(in: file) { draft, row, line in
+    try file.eachDraft(ledger) { draft, row, line in
       if let owner = draft.followed, row.mark?.weight != .doubtful {
         try ledger.missingFollowers.noteRow(of: draft.user, following: owner)
       }
@@ -151,17 +132,5 @@ struct CompletenessCheck {
         answers: [.allowPartial(if: "users without a row are public")])
     }
     return question
-  }
-
-  private func eachDraft(in file: ImportFile, _ body: (Draft, Row, _ line: Int) throws -> Void) throws {
-    let reader = file.reader()
-    while let rows = try reader.next() {
-      for (line, found) in rows {
-        guard var fields = try? found.get(), var row = try? file.columns.row(&fields) else { continue }
-        try ledger.replaceHandles(in: &row)
-        guard let draft = try? Draft(row, in: file) else { continue }
-        try body(draft, row, line)
-      }
-    }
   }
 }

@@ -56,6 +56,13 @@ extension SocialReader {
     }
   }
 
+  /// Calls `take` with every post, comment and share that has no id of the app.
+  package func eachPostWithoutAppID(_ take: (PostID) -> Void) throws(DatabaseError) {
+    try view { view throws(DatabaseError) in
+      try view.rows.scan("SELECT user, id FROM post_row WHERE app_id IS NULL") { $0.entry(0).map(take) }
+    }
+  }
+
   package func isActive(_ user: UserID) throws(DatabaseError) -> Bool {
     try view { view throws(DatabaseError) in try !view.active(among: [user]).isEmpty }
   }

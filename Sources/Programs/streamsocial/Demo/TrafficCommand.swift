@@ -24,7 +24,9 @@ enum TrafficCommand {
       never act as a real user, or as user 7 of the web app. With another --gateway than that of --data-dir, real users
       cannot be ruled out.
       """,
-    options: [gateway.spec, SharedOptions.dataDirectory.spec, rate.spec, duration.spec, Demo.seed.spec, Demo.userIDs.spec],
+    options: [
+      gateway.spec, SharedOptions.dataDirectory.spec, rate.spec, duration.spec, Demo.seed.spec, Demo.userIDs.spec,
+    ],
     examples: [
       Example("streamsocial traffic", "200 events a second until Ctrl-C"),
       Example("streamsocial traffic --rate 2000 --duration 60", "a busy minute"),
@@ -83,6 +85,16 @@ enum TrafficCommand {
 
   private static func url(_ arguments: Arguments) async throws -> String {
     if arguments.has(gateway) { return arguments[gateway] }
-    return await PlatformStatus.ofDirectory(arguments[SharedOptions.dataDirectory])?.url ?? arguments[gateway]
+    let path = arguments[SharedOptions.dataDirectory]
+    if let url = await PlatformStatus.ofDirectory(path)?.url { return url }
+    // The default port may belong to another platform than the one that the user means.
+    let isNamed = arguments.has(SharedOptions.dataDirectory) || Shell.environment(ClusterPlace.variable) == path
+    guard !isNamed, try ClusterDirectory(path).description() == nil else {
+      throw ClusterError(
+        .notPossible,
+        "no platform is running in \(path); name one with --gateway, or start it with: \(ClusterPlace.directory(path).command("up"))"
+      )
+    }
+    return arguments[gateway]
   }
 }

@@ -31,10 +31,14 @@ enum ImportArguments {
     "allow-publish", help: "Unlock or unsuspend accounts that an earlier import hid, if the files show them as public")
   private static let removeFollowers = Option.flag(
     "remove-missing-followers", help: "Remove imported followers of private accounts whom the files no longer have")
+  private static let allowMissingBlocks = Option.flag(
+    "allow-missing-blocks", help: "Continue although blocks of earlier imports are missing; they stay in effect")
+  private static let allowSimulated = Option.flag(
+    "allow-simulated-users", help: "Merge your users with simulated users of traffic or demo that have the same ids")
 
   static let specs = [
     columns.spec, type.spec, column.spec, open.spec, format.spec, header.spec, dates.spec, zone.spec, allowPartial.spec,
-    allowPublish.spec, removeFollowers.spec,
+    allowPublish.spec, removeFollowers.spec, allowMissingBlocks.spec, allowSimulated.spec,
   ]
 
   static func options(_ arguments: Arguments) throws -> ImportOptions {
@@ -51,6 +55,8 @@ enum ImportArguments {
     options.allowsPartial = arguments[allowPartial]
     options.allowsPublishing = arguments[allowPublish]
     options.removesMissingFollowers = arguments[removeFollowers]
+    options.allowsMissingBlocks = arguments[allowMissingBlocks]
+    options.allowsSimulatedUsers = arguments[allowSimulated]
     for pair in arguments[open] {
       let parts = pair.split(separator: "=", maxSplits: 1)
       guard parts.count == 2 else { throw UsageError("--public must be like visibility=0", path: arguments.path) }

@@ -57,8 +57,6 @@ enum ImportCommand {
     guard table.isEmpty || options.isDryRun else {
       throw UsageError("--write-columns needs --dry-run", path: arguments.path)
     }
-    let target = (try? SharedOptions.results(arguments)).map(ImportTarget.init)
-    if let target { options.platform = target.state }
     let inputs = try ImportArguments.files(arguments).map { try ImportInput($0) }
     let report = ImportReport()
     defer { report.clearProgress() }
@@ -67,14 +65,14 @@ enum ImportCommand {
     let directory = SupervisorDirectory.ofPlatform(in: arguments[SharedOptions.dataDirectory]).path
     if !options.isDryRun { SinkDirectory.create(directory) }
     let ledger = directory + "/import.db"
-    let isRepeated = LocalFiles.read(ledger, lastBytes: 1) != nil
-    let history = try survey(inputs, ledger: ledger, options, report)
-    if isRepeated, !options.isDryRun, let reason = target?.failure {
-      throw ClusterError(
-        .environment,
-        "the platform's results cannot be read (\(reason)), so this import could bring back what users have deleted. "
-          + "Nothing was stored. Run the command again when the platform answers")
+    if let counts = run?.counts {
+      let (results, servers) = (try SharedOptions.results(arguments), try SharedOptions.servers(arguments))
+      report.show("Checking for earlier imports")
+      options.platform = try await ImportTarget(results, ledger: ledger, servers: servers, counts: counts).state
+    } else if let results = try? SharedOptions.results(arguments) {
+      options.platform = ImportTarget(forDryRun: results).state
     }
+    let history = try survey(inputs, ledger: ledger, options, report)
     let plan = history.plan
     if !table.isEmpty { try write(plan.meanings.table, toNewFile: table) }
     var lines = options.isDryRun ? plan.files.flatMap { $0.lines + [""] } : []

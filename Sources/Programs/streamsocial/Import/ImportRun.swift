@@ -14,7 +14,7 @@ struct ImportRun {
   private static let timeout = Duration.seconds(20)
 
   private var writer: TopicWriter
-  private let counts: PartitionCounts
+  let counts: PartitionCounts
   private var reader: SocialReader?
   private var records: [TopicWriter.Record] = []
   /// The offset after the last event of each partition.

@@ -1,21 +1,43 @@
 import ClusterHost
 import Importer
+import Lab
 import Results
 import Sinks
 import Social
 import Synchronization
 
 /// The platform's results, as an import reads them.
-///
-/// A first import and a dry run also work while the results cannot be read. So a failure at the start is only noted, and
-/// the platform then counts as empty.
 final class ImportTarget: Sendable {
   private let reader: SocialReader
   private let firstFailure = Mutex<String?>(nil)
+  /// A first import and a dry run also work while the results cannot be read. The platform then counts as empty.
+  private let isRequired: Bool
+  private let backlog: LogBacklog?
 
-  init(_ results: ResultPlace) { reader = SocialReader(results) }
+  init(forDryRun results: ResultPlace) {
+    reader = SocialReader(results)
+    isRequired = false
+    backlog = nil
+  }
 
-  var failure: String? { firstFailure.withLock { $0 } }
+  /// Without a ledger, only the log can tell whether this is the first import.
+  init(_ results: ResultPlace, ledger: String, servers: String, counts: PartitionCounts) async throws {
+    let reader = SocialReader(results)
+    let isRepeated = try HistoryImport.hasImported(ledger: ledger)
+    let backlog = isRepeated ? nil : try await LogBacklog.read(behind: reader, servers: servers, counts: counts)
+    guard backlog?.hasImports != true else {
+      throw ClusterError(
+        .environment,
+        "the cluster has an earlier import that \(ledger) does not know, and the platform's results are unreadable or "
+          + "behind, so this import could publish what that one hid. Nothing was stored. Start the platform, let it "
+          + "catch up, and run the command again with its --data-dir and --database")
+    }
+    self.reader = reader
+    self.backlog = backlog
+    isRequired = isRepeated || backlog?.hasResults == true
+  }
+
+  private var failure: String? { firstFailure.withLock { $0 } }
 
   var state: PlatformState {
     var state = PlatformState()
@@ -33,7 +55,25 @@ final class ImportTarget: Sendable {
     state.eachAcceptance = { [self] take in attempt { try reader.eachAcceptance(take) } }
     state.isActive = { [self] user in try ask { try reader.isActive(user) } ?? false }
     state.contents = { [self] posts in try ask { try reader.contents(of: posts) } ?? [:] }
+    state.hasSimulatedUsers = { [self] in hasSimulatedUsers() }
+    state.requireComplete = { [self] in try requireComplete() }
     return state
+  }
+
+  private func hasSimulatedUsers() -> Bool {
+    var isFound = backlog?.hasSimulatedUsers == true
+    attempt {
+      try reader.eachPostWithoutAppID { isFound = isFound || SimulatedUsers.startsLowRun($0.id, by: $0.author) }
+    }
+    return isFound
+  }
+
+  private func requireComplete() throws {
+    guard isRequired, let failure else { return }
+    throw ClusterError(
+      .environment,
+      "the platform's results cannot be read (\(failure)), so this import could bring back what users have deleted. "
+        + "Nothing was stored. Run the command again when the platform answers")
   }
 
   private func attempt(_ read: () throws -> Void) {
