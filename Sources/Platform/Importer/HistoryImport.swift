@@ -123,8 +123,12 @@ public final class HistoryImport {
     for (file, summary) in zip(files, plan.files) { plan.meanings.add(file.columns, summary, plan.questions) }
     if plan.questions.isEmpty {
       let check = CompletenessCheck(files: files, emptyFiles: plan.emptyFiles, ledger: ledger, options: options)
-      let history = HistoryCheck(files: files, ledger: ledger, options: options, hadHiddenUsers: hadHiddenUsers)
+      let history = HistoryCheck(files: files, ledger: ledger, options: options)
       plan.questions = try check.questions() + history.run()
+    }
+    if plan.questions.isEmpty {
+      try LostColumnCheck(files: files, ledger: ledger, options: options, hadHiddenUsers: hadHiddenUsers).run(
+        into: &plan)
     }
     plan.keptHidden = try ledger.keptHiddenCount()
     // Mentions in posts need the handles.
@@ -136,7 +140,9 @@ public final class HistoryImport {
       try ledger.privateUsers.findOutdated(exported: files.map(\.exported).max() ?? options.now)
     }
     if ledger.privateUsers.hasOutdated {
-      plan.notes.append("An earlier import had newer files, so new followers of its private accounts become requests")
+      plan.notes.append(
+        "Some private accounts were locked by their owners, or by newer files, so their new followers become requests. "
+          + "To accept them, add --allow-publish")
     }
     let undone = try UndoneBonds(ledger.file)
     if options.removesMissingFollowers { try ledger.missingFollowers.remove(through: undone) }

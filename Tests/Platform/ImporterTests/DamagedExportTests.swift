@@ -96,15 +96,18 @@ private func dropping(_ column: Substring, from table: String) -> String {
   return lines.map { zip(lines[0], $0).filter { $0.0 != column }.map(\.1).joined(separator: ",") + "\n" }.joined()
 }
 
-/// The earlier import has none of the later one's users.
-@Test(arguments: UInt64(0)..<2) func noLaterExportPublishesByLosingItsUsersOrTheirColumns(_ seed: UInt64) throws {
+/// The earlier import shares only a public user with the later one.
+@Test(arguments: UInt64(0)..<2) func noLaterExportPublishesByLosingItsUsersOrAColumn(_ seed: UInt64) throws {
   var random = RandomSource(seed: seed)
   let bench = Bench(isStrict: true)
-  _ = try bench.run("id,is_private,banned\n90,\(seed == 0),false\n", as: "users.csv")
+  bench.options.meanings = try meanings(roomRule)
+  _ = try bench.run("id,user_id,text,date,room,deleted_at\n90,1,old,2021-01-01,1,2021-01-02\n")
+  bench.options.meanings = ColumnMeanings()
+  _ = try bench.run("id,is_private,banned\n1,,\n90,\(seed == 0),false\n", as: "users.csv")
   let complete = shuffled(asJSON: false, &random)
   #expect(try published(complete, on: bench) == ["post 1", "comment 2"])
   #expect(try published(complete.filter { $0.name != "users.csv" }, on: bench) == [])
-  for columns: [Substring] in [["is_private"], ["banned"], ["is_private", "banned"]] {
+  for columns: [Substring] in [["is_private"], ["banned"], ["is_private", "banned"], ["deleted_at"]] {
     let export: Export = complete.map { name, text in (name, columns.reduce(text) { dropping($1, from: $0) }) }
     #expect(try published(export, on: bench) == [], "\(columns)")
   }

@@ -96,7 +96,7 @@ func onlyAFlagPublishesAHiddenAccount(_ column: String, losesLedger: Bool) throw
   #expect(try bench.run(file).isEmpty && bench.answers == ["category_id=ignore"])
 }
 
-@Test(arguments: ["id,name\n7,Seven\n", "id,deleted\n7,f\n8,f\n"], ["is_private", "banned"])
+@Test(arguments: ["id,name\n7,Seven\n8,Eight\n", "id,deleted\n7,f\n8,f\n"], ["is_private", "banned"])
 func aLostColumnIsNoticedWithoutTheLedger(_ users: String, _ column: String) throws {
   let bench = Bench(isStrict: true)
   bench.store(try Bench().run("id,\(column)\n8,t\n", as: "users.csv"))

@@ -185,11 +185,6 @@ final class Ledger {
     if recentMembers.insert(user).inserted { try file.run("INSERT OR IGNORE INTO member VALUES (?)", user.description) }
   }
 
-  /// Whether no import has published anything of this living user.
-  func isNew(_ user: UserID) throws -> Bool {
-    try !isMember(user) && !deletions.has(user)
-  }
-
   func isMember(_ user: UserID) throws -> Bool { try file.has("SELECT 1 FROM member WHERE id = ?", user.description) }
 
   /// Whether something of the user is published, this import has the user's row, or the account is private.

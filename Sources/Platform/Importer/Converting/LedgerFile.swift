@@ -26,7 +26,7 @@ final class LedgerFile {
     "private_post": "id TEXT PRIMARY KEY, owner TEXT NOT NULL",
     "content": "app_id TEXT, id TEXT, hash INTEGER NOT NULL, exported INTEGER NOT NULL, PRIMARY KEY (app_id, id)",
     "block": "user TEXT, target TEXT, PRIMARY KEY (user, target)",
-    "user_columns": "keys TEXT PRIMARY KEY",
+    "source_columns": "name TEXT, type TEXT, list TEXT, PRIMARY KEY (name, type, list)",
     "fact": "text TEXT PRIMARY KEY",
   ]
 

@@ -8,23 +8,33 @@ import Social
 /// over all of them. The lock's id stands for the column that asked for it, because only that column can end it.
 final class PrivateUsers {
   private let file: LedgerFile
+  private let platform: PlatformState
   /// Most imports meet none, and then need no look-ups.
   private(set) var isEmpty: Bool
   /// The last user whose lock was returned.
   private var position = ""
-  /// Whether an earlier import had a newer export of some private accounts.
+  /// Whether some private accounts were locked by a newer export, or by their owners.
   private(set) var hasOutdated = false
 
   init(_ file: LedgerFile, _ platform: PlatformState) throws {
     self.file = file
+    self.platform = platform
     try file.run("CREATE TEMP TABLE stored_lock(id TEXT PRIMARY KEY, lock TEXT NOT NULL) WITHOUT ROWID")
     try file.run("CREATE TEMP TABLE newly_private(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try file.run("CREATE TEMP TABLE newly_public(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try file.run("CREATE TEMP TABLE outdated_user(id TEXT PRIMARY KEY) WITHOUT ROWID")
+    try file.run("CREATE TEMP TABLE own_lock(id TEXT PRIMARY KEY) WITHOUT ROWID")
+    try file.run("CREATE TEMP TABLE absent_lock(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try PlatformState.forAll(platform.eachLock) { lock in
-      guard lock.id.milliseconds == 0 else { return }
+      guard lock.id.milliseconds == 0 else {
+        try file.run("INSERT OR IGNORE INTO own_lock VALUES (?)", lock.user.description)
+        return
+      }
       try file.run("INSERT OR IGNORE INTO stored_lock VALUES (?, ?)", lock.user.description, lock.id.description)
     }
+    try file.run(
+      "INSERT INTO absent_lock SELECT id FROM private_user EXCEPT SELECT id FROM stored_lock EXCEPT SELECT id FROM own_lock"
+    )
     isEmpty = try !file.has("SELECT 1 FROM private_user UNION ALL SELECT 1 FROM stored_lock")
   }
 
@@ -69,11 +79,13 @@ final class PrivateUsers {
     try file.run("INSERT OR IGNORE INTO newly_public VALUES (?)", user.description)
   }
 
-  /// These accounts accept no followers, because the app may have removed them since the export.
+  /// These accounts accept no followers, because the app may have removed them since the export, or because the
+  /// owner has chosen the audience on the platform.
   func findOutdated(exported: Int64) throws {
     let sql: StaticString = """
       INSERT INTO outdated_user SELECT id FROM marked_user WHERE exported > ?
       AND id IN (SELECT id FROM private_user) AND id IN (SELECT user FROM newly_described)
+      UNION SELECT id FROM private_user WHERE id IN own_lock
       """
     try file.run(sql, number: exported)
     hasOutdated = file.changes > 0
@@ -113,7 +125,9 @@ final class PrivateUsers {
   /// Whether the platform would show a private user's reply to everybody. A reply has the audience of its thread.
   func wouldPublish(replyBy user: UserID, to post: PostID) throws -> Bool {
     guard try has(user) else { return false }
-    return try owner(ofThreadWith: post).map(has) != true
+    guard let owner = try owner(ofThreadWith: post), try has(owner) else { return true }
+    // An import writes the lock first. So an account that exists without it was unlocked by its owner.
+    return try file.has("SELECT 1 FROM absent_lock WHERE id = ?", owner.description) && platform.isActive(owner)
   }
 
   private func owner(ofThreadWith post: PostID) throws -> UserID? {

@@ -11,7 +11,7 @@ struct CompletenessCheck {
   func questions() throws -> [ImportPlan.Question] {
     var questions = options.meanings.questions(about: files, allowsPartial: options.allowsPartial)
     if questions.isEmpty { questions = options.meanings.questionsAboutTruncation(files) }
-    if !options.allowsPartial { questions += aboutUnusedOptions + aboutEmptyFiles + aboutTruncation }
+    if !options.allowsPartial { questions += try aboutUnusedOptions + aboutEmptyFiles + aboutTruncation() }
     if !options.allowsPublishing { questions += aboutDroppedColumns }
     return try questions + aboutForgottenRules() + aboutMissingRows()
   }
@@ -84,12 +84,24 @@ struct CompletenessCheck {
     }
   }
 
-  private var aboutTruncation: [ImportPlan.Question] {
+  private func aboutTruncation() throws -> [ImportPlan.Question] {
     let hidesAnything = !ledger.privateUsers.isEmpty || files.contains { $0.hasMarks || $0.types.contains(.block) }
-    return files.filter { $0.end == .open || $0.end == .openID && hidesAnything }.map { file in
+    let suspects = try files.filter { file in
+      guard file.end == .openID else { return file.end == .open }
+      return try hidesAnything && !endsHarmlessly(file)
+    }
+    return suspects.map { file in
       let advice = file.isJSON ? "" : ", or end its last line with a line break if that line is complete"
       return ImportPlan.Question(file: file.source.name, text: "it may be truncated. Export it again" + advice)
     }
+  }
+
+  /// A shortened id in a like, or in a follow of a public account, lets nobody read more.
+  private func endsHarmlessly(_ file: ImportFile) throws -> Bool {
+    guard file.types == [.follow] else { return file.types == [.like] }
+    var followed: UserID?
+    try file.eachDraft(ledger) { draft, _, _ in followed = draft.followed }
+    return try followed.map(ledger.privateUsers.has) == false
   }
 
   /// Reads the files again, because a row may name its user by a handle that a later file explains.

@@ -1,23 +1,14 @@
 import Social
 
-/// Compares the files with what earlier imports had, and with what the platform has.
+/// Compares the files with the blocks of earlier imports, and with the platform's simulated users.
 struct HistoryCheck {
   let files: [ImportFile]
   let ledger: Ledger
   let options: ImportOptions
-  /// Whether earlier imports have locked or suspended anybody.
-  let hadHiddenUsers: Bool
 
-  /// Also records these files' columns and blocks for the next import. Any question rolls that back.
+  /// Also records these files' blocks for the next import. Any question rolls that back.
   func run() throws -> [ImportPlan.Question] {
-    try [checkUserColumns(), checkBlocks(), checkSimulatedUsers()].compactMap(\.self)
-  }
-
-  /// The first user whom the files would show, and whom no import has published or hidden.
-  private func firstNewUser() throws -> UserID? {
-    try firstUser { user in
-      try ledger.isNew(user) && !ledger.privateUsers.has(user) && !ledger.hiddenUsers.has(user)
-    }
+    try [checkBlocks(), checkSimulatedUsers()].compactMap(\.self)
   }
 
   private func firstUser(where matches: (UserID) throws -> Bool) throws -> UserID? {
@@ -29,44 +20,6 @@ struct HistoryCheck {
       }
     }
     return found
-  }
-
-  // MARK: - Columns that hide users
-
-  private func checkUserColumns() throws -> ImportPlan.Question? {
-    let nested = files.flatMap(\.columns.all).filter { $0.person != nil && $0.canMark }
-    let keys = ledger.roster.markKeys.union(nested.map(\.key))
-    if !keys.isEmpty {
-      try ledger.file.run("INSERT OR IGNORE INTO user_columns VALUES (?)", keys.sorted().joined(separator: ","))
-    }
-    guard !options.allowsPartial, let missing = try missingUserColumn(beside: keys), let user = try firstNewUser()
-    else { return nil }
-    return ImportPlan.Question(
-      file: "users",
-      text: "the new user \(Mistake.quoted(user.description)) may be private or banned: an earlier import had "
-        + "\(missing), and this one does not. Add the file of users with that column",
-      answers: [.allowPartial(if: "all new users are public, unless these files hide them")])
-  }
-
-  /// Describes a column that the export has lost. One that was replaced by another is not lost.
-  private func missingUserColumn(beside keys: Set<String>) throws -> String? {
-    let present = keys.union(files.flatMap(\.columns.all).filter(\.isIgnored).map(\.key))
-    var last = ""
-    while let list = try ledger.file.run("SELECT keys FROM user_columns WHERE keys > ? ORDER BY keys", last) {
-      last = list
-      let earlier = Set(list.split(separator: ",").map(String.init))
-      if keys.isSubset(of: earlier), let key = earlier.subtracting(present).min() {
-        return "the column \(Mistake.quoted(key))"
-      }
-    }
-    // A new ledger, or one of release 0.5, knows only the users that are hidden.
-    guard hadHiddenUsers else { return nil }
-    if keys.isEmpty { return "a column that hides users" }
-    let unexplained = try firstUser { user in
-      try ledger.privateUsers.isLocked(user, byNoneOf: present)
-        || ledger.hiddenUsers.earlierColumn(hiding: user).map(present.contains) == false
-    }
-    return unexplained.map { "a column that hides \(Mistake.quoted($0.description))" }
   }
 
   // MARK: - Blocks
