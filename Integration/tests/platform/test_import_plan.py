@@ -30,6 +30,20 @@ def test_a_dry_run_asks_and_then_prints_what_the_manual_shows(tmp_path):
     table.write_text(table.read_text().replace("review,?,", "review,,0"))
     assert "cannot write" in dry_run("--write-columns", table).stderr
     assert dry_run("--columns", table).stdout == shown
+    table.write_text(table.read_text().partition("posts.csv,language")[0])
+    assert "it has no line for “language”" in dry_run("--columns", table).stderr
+
+
+@pytest.mark.parametrize(
+    ("name", "text", "questions"),
+    [("likes", "post_id\n2,10", 0), ("follows", "target_id\n2,1", 0), ("follows", "target_id\n2,3", 1)],
+)
+def test_a_final_line_break_is_needed_only_if_a_cut_id_could_admit_a_reader(tmp_path, name, text, questions):
+    file = tmp_path / f"{name}.csv"
+    file.write_text("user_id," + text)
+    words = [PROGRAM, "import", SAMPLE / "users.csv", file, "--dry-run", "--data-dir", tmp_path, "-o", "json"]
+    report = json.loads(subprocess.run(words, capture_output=True, timeout=60, check=False).stdout)
+    assert len(report["questions"]) == questions
 
 
 @pytest.mark.embedded_only
@@ -46,6 +60,7 @@ def test_a_later_export_that_has_lost_what_hides_posts_is_refused(start_cluster,
     users = "id,name,is_private\n1,One,t\n2,Two,f\n"
     posts = "id,user_id,text,created_at,removed\n10,1,diary,2021-03-05,f\n11,2,spam,2021-03-05,t\n"
     more = posts + "12,3,new,2021-03-06,f\n"
+    strangers = "id,user_id,text,created_at,removed\n14,4,new,2021-03-06,f\n"
     assert questions("--no-wait", users=users, posts=posts) == 0
     complete = [
         questions("--dry-run", posts=posts.replace(",t\n", ",f\n")),
@@ -57,8 +72,22 @@ def test_a_later_export_that_has_lost_what_hides_posts_is_refused(start_cluster,
         questions("--dry-run", posts=more),
         questions("--dry-run", users="id,name\n1,One\n2,Two\n3,Three\n", posts=more),
         questions("--dry-run", users=users, posts="id,user_id,text,created_at\n11,2,spam,2021-03-05\n"),
+        questions("--dry-run", users=users, posts="id,user_id,text,created_at\n13,2,new,2021-03-05\n"),
+        questions("--dry-run", posts=strangers),
     ]
-    assert incomplete == [1, 1, 1]
+    assert incomplete == [1] * 5
+
+    unrelated = tmp_path / "forum" / "posts.csv"
+    unrelated.parent.mkdir()
+    unrelated.write_text(strangers)
+    words = ["import", unrelated, "--no-wait", "--data-dir", cluster.directory]
+    assert "New accounts that will be public: 1" in cluster.command(*words).stderr
+
+    # No platform runs, so only the log still knows of these imports.
+    for file in (cluster.directory / "platform").glob("import.db*"):
+        file.unlink()
+    for options in ([], ["--database", f"postgresql:///away?host={tmp_path}"]):
+        assert "has an earlier import" in cluster.command(*words, *options, expected=range(1, 99)).stderr
 
 
 @pytest.mark.embedded_only

@@ -39,7 +39,7 @@ def test_imports_without_their_ledger_publish_nothing_and_undo_nobody(start_clus
     follows = "user_id,target_id\n3,1\n"
     load(users=USERS, follows=follows)
     comments = "id,post_id,user_id,text,created_at\n20,10,5,from a former follower,2021-03-06\n"
-    load(posts=POSTS + "10,1,door code,2021-03-05\n11,2,watches,2021-03-05\n", comments=comments)
+    load("--allow-partial", posts=POSTS + "10,1,door code,2021-03-05\n11,2,watches,2021-03-05\n", comments=comments)
     assert (texts(1, 3), texts(1, 4), texts(2, 4)) == (["door code"], [], [])
     assert len(gateway.get("/v1/posts/10?as=1")["comments"]) == 1
     gateway.post({"type": "post", "user_id": 2, "text": "back"}, status=403)
@@ -68,3 +68,23 @@ def test_imports_without_their_ledger_publish_nothing_and_undo_nobody(start_clus
     load(users=users, follows=older)
     assert (texts(30, 31), texts(30, 32)) == (["diary"], [])
     cluster.command("verify", "--data-dir", cluster.directory)
+
+
+def test_an_import_respects_locks_and_unlocks_by_the_owner(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1, platform=True)
+    gateway = GatewayClient(cluster.ports.gateway)
+
+    def load(*flags, **tables):
+        for name, text in tables.items():
+            (tmp_path / f"{name}.csv").write_text(text)
+        words = ["import", *tmp_path.glob("*.csv"), *flags, "--data-dir", cluster.directory, "-o", "json"]
+        types = json.loads(cluster.command(*words, expected=range(2)).stdout)["types"]
+        return types.get("comment", 0), types.get("accept_follower", 0)
+
+    load(users="id,is_private\n1,t\n2,t\n3,f\n", posts=POSTS + "10,1,diary,2021-03-05\n")
+    comments = "id,post_id,user_id,text,created_at\n20,10,2,among us,2021-03-06\n"
+    users = "id,is_private\n1,t\n2,t\n3,t\n"
+    assert load("--dry-run", users=users, comments=comments, follows="user_id,target_id\n2,3\n") == (1, 1)
+    gateway.post({"type": "unlock", "user_id": 1}, {"type": "lock", "user_id": 3})
+    until(lambda: load("--dry-run") == (0, 0), 30, "the reply stays out, and the follower is not accepted", every=1)
+    assert load("--dry-run", "--allow-publish") == (0, 1)

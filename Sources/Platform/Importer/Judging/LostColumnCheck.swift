@@ -49,7 +49,7 @@ struct LostColumnCheck {
     for file in files {
       if let folder = Self.folder(of: file.source.name) { try add("folder " + folder.filter { !$0.isNumber }) }
       let others = file.columns.all.filter { !$0.canMark }.map(\.key).sorted()
-      if file.types == [.profile], others.count > 2 { try add("columns " + others.joined(separator: ",")) }
+      if file.types == [.profile], others.count > 1 { try add("columns " + others.joined(separator: ",")) }
       try file.eachDraft(ledger) { draft, _, _ in
         guard draft.type.publishes else { return }
         for case let user? in [draft.user, draft.followed] {
