@@ -64,7 +64,7 @@ def live(gateway: GatewayClient, count: int, seed: int) -> list[str]:
         answers = gateway.ask("POST", "/v1/events", json.dumps([*events, events[0]]))[2]
         for sent, answer in zip(events, answers[:-1], strict=True):
             refusals = ["blocked", "post_deleted", "handle_taken"]
-            if sent["type"] in BONDS:
+            if sent["type"] in (*BONDS, *REACTIONS, "edit", "profile"):
                 # A late event is refused if it would undo a newer one.
                 refusals.append("superseded")
             assert "at" in answer or answer["error"]["code"] in refusals, answer

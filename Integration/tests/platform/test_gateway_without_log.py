@@ -1,7 +1,9 @@
 """A gateway with `--streams off` beside one that reads the log, and what a gateway's records take in the log."""
 
 import contextlib
+import http.client
 import json
+import signal
 
 import confluent_kafka
 import pytest
@@ -117,6 +119,25 @@ def test_a_new_gateway_loses_no_reaction_to_an_earlier_share(gateways, timeline,
         return found["likes"], found["comments"], [one["post_id"] for one in other.get("/v1/users/3/saved")["posts"]]
 
     until(lambda: counts() == (3, 1, [original["post_id"]]), 60, "the post has every acknowledged reaction")
+
+
+def test_a_gateway_that_lags_loses_no_reaction_to_a_share(gateways, timeline):
+    lagging, lean = gateways
+    (original,) = applied(lagging, post(38, "passed on elsewhere"))
+    connection = http.client.HTTPConnection("127.0.0.1", lagging.port, timeout=60)
+    with stopped(timeline), contextlib.closing(connection):
+        lagging.process.send_signal(signal.SIGSTOP)
+        try:
+            for _ in range(3):
+                lean.post(*[post(39, "backlog")] * 1000)
+            share = lean.post({"type": "share", "user_id": 39, "post_id": original["post_id"]})
+            connection.request("POST", "/v1/events", json.dumps(like(4, share)))
+        finally:
+            lagging.process.send_signal(signal.SIGCONT)
+        status = connection.getresponse().status
+    assert status in (200, 503)
+    applied(lagging, post(4, "after the like"))
+    assert lagging.get(f"/v1/posts/{original['post_id']}")["post"]["likes"] == (1 if status == 200 else 0)
 
 
 def test_it_knows_how_old_the_results_are(gateways, timeline, cluster):

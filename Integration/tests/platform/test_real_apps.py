@@ -130,7 +130,9 @@ def test_an_offline_phone_catches_up(app):
     app.send("unfollow", 21, target_id=22)
     stream = Stream(app, "/v1/stream?user=21&type=post")
     for _ in range(3):
-        app.note(app.post(*waiting))
+        written, refused = app.post(*waiting, status=207)
+        assert refused["error"]["code"] == "superseded"
+        app.note([written])
     posts = app.read("users", 21, "timeline")["posts"]
     assert [post["text"] for post in posts] == ["landed", "on the plane"] and posts[1]["time"] == int(then * 1000)
     assert app.read("users", 21, "following")["following"] == []
@@ -198,7 +200,8 @@ def test_streams_leave_out_overruled_events_and_comments_behind_a_block(app):
         for comment, target in ((hidden, 75), (shown, 76)):
             app.send("edit", 73, post_id=comment, text="d")
             app.send("share", 73, post_id=comment)
-            app.send("follow", 73, target_id=target, id=new_id(time.time() - 3600))
+            late = {"id": new_id(time.time() - 3600), "type": "follow", "user_id": 73, "target_id": target}
+            app.post(late, status=409 if target == 75 else 200)
         events = [stream.next()[1]["event"] for _ in range(3)]
     assert [event.get("post_id") or event["target_id"] for event in events] == [shown, shown, 76]
 

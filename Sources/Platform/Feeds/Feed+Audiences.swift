@@ -31,7 +31,7 @@ extension Feed {
       around.locks[owner] = Relations.State(stamp: .max, holds: audiences.isLocked[owner] ?? true)
     }
     for owner in locked where around.isPublic(owner) { around.locks[owner] = nil }
-    locked.formUnion(around.threads.wasPrivateAtDeletion.filter(\.value).keys.map(\.author))
+    locked.formUnion(around.threads.privateOwners)
     return try informedViewer(visiting: locked.union(owners.filter { !around.isPublic($0) }))
   }
 

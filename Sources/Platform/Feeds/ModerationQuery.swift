@@ -117,9 +117,7 @@ extension FeedReader {
   private static func unreadable(among posts: [PostID], for moderator: Moderator, _ view: TimelineView)
     throws(DatabaseError) -> Set<PostID>
   {
-    var around = Relations()
-    around.threads = try view.threads(above: posts)
-    around.locks = try view.locks(of: posts.map { around.threads.top(of: $0).author })
+    let around = try view.audiences(of: posts)
     let restricted = posts.filter { around.threads.firstPost(of: $0).map(around.isPrivate) ?? true }
     let feed = Feed(view: view, viewer: Viewer(moderator.user), follows: [], cleared: nil)
     let viewer = try feed.informedViewer(visiting: Set(restricted.map { around.threads.top(of: $0).author }))

@@ -6,6 +6,8 @@ import Visibility
 /// Which events of an inbox are read: those up to the time in a `mark_read` that had arrived before it.
 struct ReadMark {
   private static let maximumLateEvents = 200
+  /// How many mentions of the last week are searched for late ones.
+  private static let maximumMentions = 5000
 
   /// Unix milliseconds, or -1 if the user has read nothing.
   var time: Int64 = -1
@@ -15,15 +17,23 @@ struct ReadMark {
   func isUnread(_ id: EventID, stamp: Int64) -> Bool { min(id.milliseconds, stamp) > time || late[id] != nil }
   func isUnread(_ told: InboxView.Told) -> Bool { isUnread(told.id, stamp: told.reaction.stamp) }
 
+  /// Skips the part of an inbox that is certainly read. Nil if nothing below `position` can be unread.
+  func nextUnreadPosition(from position: EventID) -> EventID? {
+    if position.milliseconds > time { return position }
+    // A late reaction's entry stands at the newest reaction of its half day.
+    return late.keys.filter { $0 < position }.max().map { min(position, InboxView.endOfSlot($0)) }
+  }
+
   /// Finds the late events. `keys` are the names by which the user can be mentioned.
   mutating func findLateEvents(
     of user: UserID, keys: [String], after arrival: Int64, _ inbox: InboxView, _ view: TimelineView
   ) throws(DatabaseError) {
-    let oldest = arrival - CommonLimits.memory
+    let oldest = EventID(atLeast: max(0, arrival - CommonLimits.memory))
+    let end = EventID(atLeast: time + 1)
     var mentions: [PostID] = []
     for key in keys {
-      for notice in try inbox.mentions(key, before: EventID(atLeast: time + 1), count: Self.maximumLateEvents) {
-        guard let author = notice.post?.author, notice.newest.milliseconds > oldest else { continue }
+      for notice in try inbox.mentions(key, after: oldest, before: end, count: Self.maximumMentions) {
+        guard let author = notice.post?.author else { continue }
         mentions.append(PostID(author: author, id: notice.newest))
       }
     }

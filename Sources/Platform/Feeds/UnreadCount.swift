@@ -5,6 +5,7 @@ import Social
 /// How many entries of an inbox are unread.
 public struct UnreadCount: Sendable, Equatable {
   public static let maximum = 100
+  fileprivate static let maximumPages = 26
 
   public var count = 0
   /// Whether counting has stopped early.
@@ -16,19 +17,21 @@ extension FeedReader {
   public func unread(of user: UserID) throws(DatabaseError) -> UnreadCount {
     let unread = try readInbox(of: user) { inbox throws(DatabaseError) -> UnreadCount in
       var unread = UnreadCount()
-      // A short page is enough for most users. The long one has room for the read entries above late ones.
-      for limit in [10, Page<Notice, EventID>.maximumCount] {
-        let page = try inbox.page(limit: limit, before: .afterAll)
-        let count = page.items.count(where: \.isUnread)
-        unread.count = min(count, UnreadCount.maximum)
-        unread.hasMore = count > UnreadCount.maximum
-        guard let next = page.next else { break }
-        if next.milliseconds > inbox.mark.time {
-          unread.hasMore = true
-        } else if inbox.mark.late.keys.allSatisfy({ $0 >= next }) {
-          break
-        }
+      var position: EventID? = .afterAll
+      var pages = 0
+      var mentioning: Set<PostID?> = []
+      while let before = position, unread.count <= UnreadCount.maximum, pages < UnreadCount.maximumPages {
+        // A short page is enough for most users.
+        let limit = pages == 0 ? 10 : Page<Notice, EventID>.maximumCount
+        let page = try inbox.page(limit: limit, before: before)
+        unread.count += page.items.count { $0.isUnread && ($0.kind != .mention || mentioning.insert($0.post).inserted) }
+        position = page.next.flatMap(inbox.mark.nextUnreadPosition)
+        pages += 1
+        // A short page with a successor has used up its budget on hidden entries.
+        if page.items.count < limit { break }
       }
+      unread.hasMore = position != nil || unread.count > UnreadCount.maximum
+      unread.count = min(unread.count, UnreadCount.maximum)
       return unread
     }
     return unread ?? UnreadCount()

@@ -189,6 +189,7 @@ struct AnswerWriter {
       json.member("time", notice.newest.milliseconds)
       json.member("unread", notice.isUnread)
       if let terms = notice.terms { Self.write(terms: terms, to: &json) }
+      if let explanation = notice.explanation { json.member("explanation", explanation) }
       if let comment = notice.comment { json.member("comment_id", comment.description) }
       if let text = notice.text { json.member("text", Self.excerpt(of: text)) }
       json.close("}")

@@ -1,6 +1,7 @@
 import JSON
 import Sinks
 import Social
+import Visibility
 
 /// The events of one request, each accepted or refused.
 struct Batch {
@@ -131,6 +132,34 @@ struct Batch {
 
   mutating func replace(_ number: Int, with accepted: EventCheck.Accepted) {
     entries[number].result = .success(accepted)
+  }
+
+  /// Writes a logical time into an accepted event. Throws if consumers could not parse the result.
+  @discardableResult
+  mutating func assign(_ field: EventField, _ time: Int64, to number: Int) throws(Refusal) -> Event {
+    let accepted = try entries[number].result.get()
+    var record = value(of: number)
+    // A request that has waited for a handle is judged a second time. The stamp is the last field.
+    if accepted.event.gatewayStamp != nil {
+      record = Array(record[..<(record.lastIndex(of: UInt8(ascii: ",")) ?? 0)]) + [UInt8(ascii: "}")]
+    }
+    record = Event.value(record, adding: field, time)
+    let event: Event
+    do throws(EventError) { event = try Event(json: record) } catch { throw Refusal(error) }
+    replace(number, with: EventCheck.Accepted(event: event, route: accepted.route, value: record))
+    return event
+  }
+
+  /// Gives the events logical arrival times if the wall clock is behind earlier records.
+  mutating func assignArrivals(from clock: inout ArrivalClock, now: Int64) {
+    clock.advance(to: now + 1, now: now)
+    guard clock.isAhead(of: now) else { return }
+    for number in entries.indices {
+      guard let event = try? entries[number].result.get().event, event.gatewayArrival == nil,
+        let time = clock.assignArrival(to: event, now: now)
+      else { continue }
+      do throws(Refusal) { try assign(.gatewayArrival, time, to: number) } catch { refuse(number, with: error) }
+    }
   }
 
   private static let noSuchPost = Refusal.invalid(

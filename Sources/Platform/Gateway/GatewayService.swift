@@ -19,6 +19,7 @@ final class GatewayService: @unchecked Sendable {
   private let reader: SocialReader
   private let probe: Probe
   private let facts: KnownFacts
+  private var logEnds: Task<Void, Never>?
   private let usedIDs: UsedIDs
   private let bootstrapServers: String
   private let servesStreams: Bool
@@ -108,6 +109,7 @@ final class GatewayService: @unchecked Sendable {
       intake?.textCheck = textCheck
       intake?.onBookmark = { [answers] partition, offset in answers.lastBookmarks[partition] = offset }
       guard servesStreams else { return doWithoutLog() }
+      serveLogEnds(counts)
       saveUpgrade = Task.detached { [servers = bootstrapServers, place = reader.place, say] in
         var upgrade = SaveUpgrade(servers: servers, counts, SocialReader(place), source: Intake.source)
         await upgrade.run(say: say)
@@ -148,6 +150,7 @@ final class GatewayService: @unchecked Sendable {
           if let link = use?.link { facts.threads.add(link) }
           let name = streams.partitions.names[entry.partition]
           answers.freshness.saw(name, entry.next - 1, at: now)
+          facts.readBarrier.noteRead(name, upTo: entry.next)
           if let event = entry.event { facts.note(event, arrival: entry.arrival, partition: name.partition, offset: entry.next - 1) }
         }
       }
@@ -157,6 +160,17 @@ final class GatewayService: @unchecked Sendable {
       for (request, responder) in early { streams.answer(request, Caller(request.user), responder) }
       early = []
     }
+  }
+
+  private func serveLogEnds(_ counts: PartitionCounts) {
+    let (requests, sender) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    facts.askForLogEnds = { sender.yield() }
+    let source = LogEnds(topic: .userActions, counts: counts, bootstrapServers: bootstrapServers, results: reader) {
+      [loop, facts] event in
+      guard case .ends(let ends, let askedAt) = event else { return }
+      loop.submit { facts.learn(ends: ends, askedAt: askedAt) }
+    }
+    logEnds = Task.detached { await source.askForEnds(on: requests) }
   }
 
   private func doWithoutLog() {
@@ -183,6 +197,7 @@ final class GatewayService: @unchecked Sendable {
       probe.close()
       deletionSearch?.cancel()
       saveUpgrade?.cancel()
+      logEnds?.cancel()
       answers.close()
       loop.stop()
       done()

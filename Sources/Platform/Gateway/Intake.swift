@@ -280,7 +280,7 @@ final class Intake {
     }
     if let refusal {
       fail(place, slot: slot, refusal)
-    } else if WriteFacts.learns(from: event.event) {
+    } else if WriteFacts.learns(from: event.event) || event.event.writesRegisters {
       deciding[number] = (event.event, accepted.timestamp)
     }
   }

@@ -31,6 +31,7 @@ final class KnownFacts: @unchecked Sendable {
   /// The last posts before the start. Reactions to them need no look-up, and so survive an outage of the results.
   private var newestPosts: Set<PostID> = []
   var threads = RecentThreads()
+  var askForLogEnds: () -> Void = {}
 
   /// Nil until the topics are found.
   private var lookUps: AskedFacts?
@@ -38,6 +39,9 @@ final class KnownFacts: @unchecked Sendable {
   var asked: AskedFacts? { readsLog ? nil : lookUps }
   private let readsLog: Bool
   private var writeGuard = WriteGuard()
+  private var clock = ArrivalClock()
+  private var needsStoredClock = true
+  var readBarrier = ReadBarrier()
   private var starts: [PartitionName: Int64] = [:]
   /// How far the results were at the last load.
   private var loaded: [PartitionName: SocialReader.Progress]?
@@ -62,9 +66,20 @@ final class KnownFacts: @unchecked Sendable {
     lookUps = AskedFacts(loop, SocialReader(reader.place), counts, timeouts: timeouts, isComplete: isComplete)
     lookUps?.recentThreads = { [unowned self] in threads.threads(above: $0) }
     guard readsLog else { return }
-    lookUps?.rulesOutShare = { [unowned self] id, partition, applied, areCurrent in
-      shares.rulesOut(id, applied: applied, start: starts[partition], areCurrent: areCurrent)
+    lookUps?.rulesOutShare = { [unowned self] id, partition, applied, areCurrent, since in
+      // `findOriginals` adds what the gateway has read in the meantime.
+      if knownOriginal(of: id) != nil { return true }
+      if !readBarrier.hasPassed(partition, since: since, applied: applied) {
+        askForLogEnds()
+        return false
+      }
+      return shares.rulesOut(id, applied: applied, start: starts[partition], areCurrent: areCurrent)
     }
+  }
+
+  /// The answer to `askForLogEnds`.
+  func learn(ends: [PartitionName: Int64], askedAt: Int64) {
+    if readBarrier.learn(ends: ends, askedAt: askedAt) { lookUps?.retryNow() }
   }
 
   func close() { lookUps?.close() }
@@ -72,6 +87,7 @@ final class KnownFacts: @unchecked Sendable {
   /// Reads the results at the start, and again when they have reached the records that the gateway reads itself. Call it
   /// regularly, because they may be unreadable or behind.
   func load() {
+    loadClock()
     hasLoadedAll = loaded.map { Self.reach($0, starts) } ?? false
     guard readsLog, !isLoading, !hasLoadedAll else { return }
     isLoading = true
@@ -91,6 +107,17 @@ final class KnownFacts: @unchecked Sendable {
       gone.add(stored: stored.gone)
       newestPosts = stored.newestPosts
       writeGuard.add(stored: stored.barriers)
+    }
+  }
+
+  private func loadClock() {
+    guard needsStoredClock else { return }
+    needsStoredClock = false
+    let now = EventLoop.wallClockMilliseconds
+    loop.offload { [reader] in
+      try? reader.newestArrival(notAfter: now + ArrivalClock.maxLeadMilliseconds)
+    } then: { [self] newest in
+      if let newest { clock.advance(to: newest + 1, now: now) } else { needsStoredClock = true }
     }
   }
 
@@ -117,10 +144,12 @@ final class KnownFacts: @unchecked Sendable {
     if starts.updateValue(offset, forKey: name) != nil { writeGuard.forgetRecent() }
     hasLoadedAll = false
     gone.began(name.partition, at: offset)
+    readBarrier.restart(name, at: offset)
   }
 
   /// For an event that is in the log. It may come twice.
   func note(_ event: Event, arrival: Int64, partition: Int32, offset: Int64) {
+    clock.observe(event, timestamp: arrival, now: EventLoop.wallClockMilliseconds)
     if let asked {
       return asked.note(event, arrival: arrival, at: LogPlace(PartitionName(event.topic, partition), offset: offset))
     }
@@ -140,12 +169,14 @@ final class KnownFacts: @unchecked Sendable {
 
   /// Refuses the events that the rules are known to forbid. Any others of this kind count for nobody.
   func applyRules(to batch: Batch, then done: @escaping (Batch) -> Void) {
+    var batch = batch
+    batch.assignArrivals(from: &clock, now: EventLoop.wallClockMilliseconds)
     guard !hasSealed, batch.hasLock else { return refuseForbidden(in: batch, then: done) }
     // Consumers seal the results, too, but only when they reach the lock. Until then, an open stream of release 0.4
     // would get the replies in private threads. A failure must not keep a user from locking the account.
     loop.offload { [reader] in
       (try? reader.store.seal()) != nil
-    } then: { [self] isSealed in
+    } then: { [self, batch] isSealed in
       hasSealed = isSealed
       refuseForbidden(in: batch, then: done)
     }

@@ -43,7 +43,7 @@ struct WriteGuard: Sendable {
     }
 
     fileprivate func mayStop(_ event: Event) -> Bool {
-      // These need the stored stamps. Likes are too frequent for that, and grant or revoke nothing.
+      // These need the stored stamps. Likes are too frequent for that; see `mayBeOutOfOrder`.
       if event.isLastWriterWins, event.type != .like { return true }
       if event.needsGoodStanding, keys.mayContain(.sanctioned(event.initiator)) { return true }
       if event.type == .comment, keys.mayContain(.blocked(event.user)) { return true }
@@ -62,6 +62,9 @@ struct WriteGuard: Sendable {
   private var barriers = Barriers()
   private var recent = WriteFacts()
   private var before = WriteFacts()
+  /// These have their own generations, so that many likes evict no block.
+  private var recentRegisters = Registers()
+  private var olderRegisters = Registers()
 
   mutating func add(stored: Barriers) {
     barriers.keys.formUnion(stored.keys)
@@ -77,6 +80,8 @@ struct WriteGuard: Sendable {
 
   /// For an event that is in the log.
   mutating func note(_ event: Event, arrival: Int64) {
+    if recentRegisters.count >= Self.recentCount { (olderRegisters, recentRegisters) = (recentRegisters, Registers()) }
+    recentRegisters.learn(event, arrival: arrival)
     guard WriteFacts.learns(from: event) else { return }
     if max(recent.count, recent.handles.count) >= Self.recentCount { (before, recent) = (recent, WriteFacts()) }
     recent.learn(event, arrival: arrival)
@@ -94,9 +99,17 @@ struct WriteGuard: Sendable {
       guard case .success(let accepted) = entry.result, case let event = accepted.event else { continue }
       barriers.add(event)
       let isSuspect = WriteFacts.handle(in: event) != nil || batch.needsStoredFacts(event) || barriers.mayStop(event)
-      if isSuspect, !event.isImported { suspects.append(event) }
+      if isSuspect || mayBeOutOfOrder(event, now: batch.timestamp), !event.isImported { suspects.append(event) }
     }
     return suspects
+  }
+
+  /// A like that is on time can only lose to an `unlike` that is recent enough to be in memory.
+  private func mayBeOutOfOrder(_ event: Event, now: Int64) -> Bool {
+    if event.gatewayArrival != nil { return true }
+    guard event.type == .like, let bond = Bond.of(event)?.bond else { return false }
+    let last = recentRegisters.versions[.bond(bond)] ?? olderRegisters.versions[.bond(bond)]
+    return event.isLate(arrival: now) || last?.stamp ?? .min > event.stamp(arrival: now)
   }
 
   /// Refuses what the rules forbid, and orders the rest. Each event of the request counts for those after it.
@@ -105,6 +118,8 @@ struct WriteGuard: Sendable {
     for event in suspects {
       facts.adopt(before, for: event)
       facts.adopt(recent, for: event)
+      facts.registers.adopt(olderRegisters, for: event)
+      facts.registers.adopt(recentRegisters, for: event)
       facts.handles.adopt(before.handles, for: event)
       facts.handles.adopt(recent.handles, for: event)
     }
@@ -117,32 +132,17 @@ struct WriteGuard: Sendable {
         let isSuspect = ids.contains(event.id)
         if isSuspect, let objection = facts.objection(to: event) { throw Refusal(objection) }
         if let refusal = facts.handles.refusal(of: event, from: batch.caller, now: now) { throw refusal }
-        switch isSuspect ? facts.placement(of: event, now: now) : .unchanged {
+        switch facts.placement(of: event, now: now) {
         case .unchanged: break
         case .superseded: throw Refusal.superseded(now: now)
-        case .stamped(let stamp): event = try batch.assign(stamp, to: number, route: accepted.route)
+        case .stamped(let stamp): event = try batch.assign(.gatewayStamp, stamp, to: number)
         }
         facts.learn(event, arrival: now)
+        facts.registers.learn(event, arrival: now)
         facts.handles.learn(event, arrival: now)
       } catch {
         batch.refuse(number, with: error)
       }
     }
-  }
-}
-
-extension Batch {
-  /// Writes a stamp into an accepted event. Throws if consumers could not parse the result.
-  fileprivate mutating func assign(_ stamp: Int64, to number: Int, route: Route) throws(Refusal) -> Event {
-    var record = value(of: number)
-    // A request that has waited for a handle is judged a second time.
-    if case .success(let accepted) = entries[number].result, accepted.event.gatewayStamp != nil {
-      record = Array(record[..<(record.lastIndex(of: UInt8(ascii: ",")) ?? 0)]) + [UInt8(ascii: "}")]
-    }
-    record = Event.value(record, withStamp: stamp)
-    let event: Event
-    do throws(EventError) { event = try Event(json: record) } catch { throw Refusal(error) }
-    replace(number, with: EventCheck.Accepted(event: event, route: route, value: record))
-    return event
   }
 }

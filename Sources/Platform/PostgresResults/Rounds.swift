@@ -46,7 +46,7 @@ final class Rounds {
 
   private var writes: [Write] = []
   private var lastRounds: [Subject: Int] = [:]
-  /// The last round in which each user deletes a post.
+  /// The last round in which each user's post is deleted or taken down.
   private var lastDeletions: [UserID: Int] = [:]
   private var current = 0
   private var count = 1
@@ -67,12 +67,13 @@ final class Rounds {
       ? Subject.profile(event.user) : post.map(Subject.post)
     let second = Bond.of(event).map { Subject.bond($0.bond) } ?? event.ruling.map { Subject.rulings($0.target) }
     current = max(first.flatMap { lastRounds[$0] } ?? -1, second.flatMap { lastRounds[$0] } ?? -1) + 1
-    // The deletion of a post reads its author's lock, so it keeps its order with the changes of that lock.
-    if event.removal?.post != nil, let round = lastRounds[.bond(Bond(event.user, .lock, .user(event.user)))] {
+    // These read the author's lock, so they keep their order with the changes of that lock.
+    let readsLock = event.type == .delete || event.type == .takeDown
+    if readsLock, let round = lastRounds[.bond(Bond(event.user, .lock, .user(event.user)))] {
       current = max(current, round + 1)
     }
     if event.type == .lock || event.type == .unlock { current = max(current, lastDeletions[event.user] ?? 0) }
-    if event.removal?.post != nil { lastDeletions[event.user] = max(current, lastDeletions[event.user] ?? 0) }
+    if readsLock { lastDeletions[event.user] = max(current, lastDeletions[event.user] ?? 0) }
     // It reads all rows of its user.
     if event.type == .accountDeleted { current = max(current, count - 1) }
     if let first { lastRounds[first] = current }

@@ -74,7 +74,7 @@ public enum Sink: String, CaseIterable, Sendable {
 package struct Change {
   package var event: Event
   var offset: Int64
-  /// The record's timestamp: Unix milliseconds.
+  /// The record's timestamp, or the event's `gatewayArrival`: Unix milliseconds.
   package var arrival: Int64
   /// The stamp of a newer edit that arrived before it. `event` then has the edit's content.
   var edited: Int64?

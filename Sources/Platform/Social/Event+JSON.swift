@@ -43,12 +43,14 @@ extension Event {
     if isImported, type == .post || type == .comment { appID = members.name(.appID) }
     keepsFollowers = type == .lock && !isImported && members.isLiteral(.keepFollowers, "true")
     gatewayStamp = members.time(.gatewayStamp)
+    gatewayArrival = members.time(.gatewayArrival)
   }
 
   /// Throws if the value from which a client's event was parsed has a reserved field, or an option without effect.
   package func requireValidOptions(in value: UnsafeBufferPointer<UInt8>) throws(EventError) {
-    if gatewayStamp != nil {
-      throw .invalid(field: "gateway_stamp", problem: "only the gateway writes this field; leave it out")
+    if gatewayStamp != nil || gatewayArrival != nil {
+      let field: EventField = gatewayStamp == nil ? .gatewayArrival : .gatewayStamp
+      throw .invalid(field: field.rawValue, problem: "only the gateway writes this field; leave it out")
     }
     guard type == .lock, !keepsFollowers else { return }
     let members = try EventMembers(value)
@@ -58,10 +60,10 @@ extension Event {
     }
   }
 
-  /// Adds `gateway_stamp` as the last field of a valid value.
-  package static func value(_ value: [UInt8], withStamp stamp: Int64) -> [UInt8] {
+  /// Adds a time as the last field of a valid value.
+  package static func value(_ value: [UInt8], adding field: EventField, _ time: Int64) -> [UInt8] {
     guard let brace = value.lastIndex(of: UInt8(ascii: "}")) else { return value }
-    return Array(value[..<brace]) + Array(",\"\(EventField.gatewayStamp.rawValue)\":\(stamp)}".utf8)
+    return Array(value[..<brace]) + Array(",\"\(field.rawValue)\":\(time)}".utf8)
   }
 
   /// Adds an id as the first field of a value that was parsed with `withoutID`.

@@ -3,8 +3,9 @@ import JSON
 extension Event {
   /// The event as a record's value.
   public var json: [UInt8] {
-    let value = type == .lock ? LockRecord.value(of: self) : clientJSON
-    return gatewayStamp.map { Self.value(value, withStamp: $0) } ?? value
+    var value = type == .lock ? LockRecord.value(of: self) : clientJSON
+    if let gatewayArrival { value = Self.value(value, adding: .gatewayArrival, gatewayArrival) }
+    return gatewayStamp.map { Self.value(value, adding: .gatewayStamp, $0) } ?? value
   }
 
   /// The event as clients send and get it.

@@ -18,6 +18,8 @@ public struct Event: Sendable, Equatable {
   public var keepsFollowers = false
   /// The logical timestamp that a gateway has assigned, because the clocks would have put the event out of order.
   package var gatewayStamp: Int64?
+  /// The logical arrival time that a gateway has assigned, because its clock was behind earlier records.
+  package var gatewayArrival: Int64?
 
   public enum Action: Sendable, Equatable {
     case post(text: String)
@@ -150,12 +152,16 @@ public struct Event: Sendable, Equatable {
     }
   }
 
+  /// When it arrived in relation to other events. `timestamp` is that of its record.
+  package func arrival(timestamp: Int64) -> Int64 { max(timestamp, gatewayArrival ?? timestamp) }
+
   /// Decides which of two actions of a user is the newer; if it is equal, the order of the log decides. It is the
   /// event's own time, unless the client's clock was ahead. `arrival` is the record's timestamp.
   ///
   /// An event that takes access away counts from its arrival, so it holds whatever time its id has.
   public func stamp(arrival: Int64) -> Int64 {
     if let gatewayStamp { return gatewayStamp }
+    let arrival = self.arrival(timestamp: arrival)
     if case .rule(let ruling) = action { return min(id.milliseconds, arrival, ruling.suspendedAt ?? .max) }
     var takesAccess = type == .lock || type == .removeFollower
     if flaw("an old id undoes a lock or a removal") { takesAccess = false }

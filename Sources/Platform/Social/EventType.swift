@@ -43,5 +43,6 @@ public enum EventField: String, CaseIterable, Sendable {
   case suspendedAt = "suspended_at"
   case evidence = "gateway_evidence"
   case gatewayStamp = "gateway_stamp"
+  case gatewayArrival = "gateway_arrival"
   case keepFollowers = "keep_followers"
 }

@@ -35,7 +35,7 @@ public struct Reaction: Hashable, Sendable {
 
 extension Event {
   /// Whether its id is older than network latency explains, so that the results also store its arrival time.
-  package func isLate(arrival: Int64) -> Bool { arrival - id.milliseconds >= 500 }
+  package func isLate(arrival: Int64) -> Bool { self.arrival(timestamp: arrival) - id.milliseconds >= 500 }
 }
 
 /// Who may reply in a thread, and since when.
@@ -82,7 +82,7 @@ public struct Relations: Sendable, Equatable {
       stamp = event.stamp(arrival: arrival)
       holds = event.type.traits.bond?.begins ?? (event.ruling?.kind == .impose)
       if event.type == .follow && event.isLate(arrival: arrival) || event.type == .lock && event.isImported {
-        self.arrival = arrival
+        self.arrival = event.arrival(timestamp: arrival)
       }
       keptUntil = event.keepsFollowers ? stamp : nil
       expiry = event.ruling?.until

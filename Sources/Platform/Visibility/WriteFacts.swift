@@ -15,10 +15,10 @@ public struct WriteFacts: Sendable {
   private(set) var renames: [UserID: Int64] = [:]
   /// False if the results could not be read.
   package var hasStoredFacts = false
-  /// The new events that change access and that consumers will drop as duplicates, by user and id.
+  /// The new last-writer-wins events that consumers will drop as duplicates, by user and id.
   package var retries: Set<PostID> = []
-  /// For each new event that does not change access, the stamp of the stored value that it overwrites.
-  package var overwrittenStamps: [EventID: Int64] = [:]
+  /// The values that the new events overwrite.
+  package var registers = Registers()
   /// The last changes of each bond that `learn` has seen, in order.
   private var changes: [Bond: [Relations.State]] = [:]
   /// The events that change access and that `learn` has seen, by user and id.

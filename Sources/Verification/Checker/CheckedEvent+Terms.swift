@@ -21,6 +21,7 @@ extension CheckedEvent {
       guard case .json(let digits) = fields[name], let number = Int64(digits) else { return nil }
       return (0..<1 << 48).contains(number) ? number : nil
     }
+    arrival = max(arrival, milliseconds("gateway_arrival") ?? arrival)
     terms.gatewayStamp = milliseconds("gateway_stamp")
     terms.keepsFollowers = type == "lock" && fields["keep_followers"] == .json("true")
     if type == "report", case .json(let json) = fields["gateway_evidence"], json.utf8.first == UInt8(ascii: "{") {

@@ -16,29 +16,33 @@ extension Expected {
     return Array(newest.values)
   }
 
-  /// The lock that last made each account private, and the first deletions of posts while their account was private.
-  var lockHistory: (starts: [CheckedEvent], deletions: [CheckedEvent]) {
+  /// The lock that last made each account private, and the first deletions and the takedowns of private posts.
+  var lockHistory: (starts: [CheckedEvent], deletions: [CheckedEvent], takedowns: [CheckedEvent]) {
     var newest: [CheckedUser: CheckedEvent] = [:]
     var starts: [CheckedUser: CheckedEvent] = [:]
     var deleted: Set<String> = []
     var deletions: [CheckedEvent] = []
-    for event in events where ["delete", "lock", "unlock"].contains(event.type) {
+    var takedowns: [CheckedEvent] = []
+    for event in events where ["delete", "take_down", "lock", "unlock"].contains(event.type) {
       let isLocked = newest[event.user]?.type == "lock"
       if event.type == "delete" {
         if deleted.insert(event.about).inserted, isLocked { deletions.append(event) }
+      } else if event.type == "take_down" {
+        if isLocked { takedowns.append(event) }
       } else if newest[event.user]?.stamp ?? .min <= event.stamp {
         newest[event.user] = event
         if event.type == "lock", !isLocked { starts[event.user] = event }
       }
     }
-    return (Array(starts.values), deletions)
+    return (Array(starts.values), deletions, takedowns)
   }
 
   private var lockHistoryRows: [String] {
-    let (starts, deletions) = lockHistory
+    let (starts, deletions, takedowns) = lockHistory
     let imported = starts.filter(\.isImported).map { "\($0.user)|6|\($0.user)|\($0.arrival)|0" }
     let keeping = starts.filter(\.keepsFollowers).map { "\($0.user)|6|\($0.user)|\($0.stamp)|1" }
     return imported + keeping + deletions.map { "\($0.user)|7|\($0.about)|0|0" }
+      + takedowns.map { "\($0.user)|8|\($0.about)|0|0" }
   }
 
   private var arrivals: Set<String> {
@@ -75,6 +79,8 @@ extension Expected {
     let everLocked = Set(events.filter { $0.type == "lock" }.map(\.user))
     let deletions = events.filter { $0.type == "delete" && everLocked.contains($0.user) }
     wanted["barrier"]?.formUnion(deletions.map { "\($0.user)|7|\($0.about)|0|0" })
+    let takedowns = events.filter { $0.type == "take_down" && everLocked.contains($0.user) }
+    wanted["barrier"]?.formUnion(takedowns.map { "\($0.user)|8|\($0.about)|0|0" })
     for event in events where event.moderator != nil {
       // The newest suspension set the expiry, which also ended an import's suspension.
       if let until = event.terms.until { wanted["expiry"]?.insert("\(event.user)|\(event.stamp)|\(until)") }

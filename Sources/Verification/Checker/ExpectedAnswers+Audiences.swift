@@ -22,7 +22,10 @@ extension ExpectedAnswers {
 
   func isLocked(_ user: CheckedUser) -> Bool { locks.contains { $0.user == user } }
 
-  func isPrivate(_ top: Top) -> Bool { isLocked(top.owner) || privateDeletions.contains(top.post) }
+  func isPrivate(_ top: Top) -> Bool {
+    if isLocked(top.owner) || privateDeletions.contains(top.post) { return true }
+    return privateTakedowns.contains(top.post) && (sanctions.isTakenDown(top.post) || gone.contains(top.owner))
+  }
 
   /// The lock that made a living account private.
   private func lockStart(of owner: CheckedUser) -> CheckedEvent? {

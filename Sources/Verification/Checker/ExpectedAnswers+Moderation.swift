@@ -23,7 +23,9 @@ extension ExpectedAnswers {
   private func hasCase(_ post: String, of user: CheckedUser) -> Bool {
     let rulings = rulings
     let reports = reports.filter { $0.other == user && $0.user != viewer }
-    if reports.contains(where: { report in !rulings.contains { closes($0, report) } }) { return true }
+    if reports.contains(where: { report in !rulings.contains { closes($0, report) || setsAside($0, report) } }) {
+      return true
+    }
     let imposing = rulings.filter { ["suspend", "take_down"].contains($0.type) && $0.user == user && !$0.isByImport }
     let upheld = reports.filter { report in !rulings.contains { $0.type != "take_down" && closes($0, report) } }
     return ["", post].contains { about in

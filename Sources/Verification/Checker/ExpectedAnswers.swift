@@ -17,6 +17,8 @@ public struct ExpectedAnswers {
   let lockStarts: [CheckedEvent]
   /// The posts that were deleted while their accounts were private.
   let privateDeletions: Set<String>
+  /// The same for takedowns, also undone ones.
+  let privateTakedowns: Set<String>
   let limits: [CheckedEvent]
   /// The events that were not undone, the newest first.
   let lasting: [CheckedEvent]
@@ -41,6 +43,7 @@ public struct ExpectedAnswers {
     let histories = logs.map(\.lockHistory)
     lockStarts = histories.flatMap { $0.starts }
     privateDeletions = Set(histories.flatMap { $0.deletions }.map(\.about))
+    privateTakedowns = Set(histories.flatMap { $0.takedowns }.map(\.about))
     limits = logs.flatMap(\.limits)
     lasting = living.filter(outcomes.lasts).sorted { $0.id > $1.id }
     for event in lasting.reversed() {

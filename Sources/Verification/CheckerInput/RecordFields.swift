@@ -7,7 +7,7 @@ package enum RecordFields {
   private static let deepest = 64
   private static let longest = 65_536
   private static let names: Set<String> = [
-    "repliers", "means", "gateway_stamp", "keep_followers",
+    "repliers", "means", "gateway_stamp", "gateway_arrival", "keep_followers",
     "id", "type", "user_id", "post_id", "target_id", "text", "millis", "reaction", "host", "detail", "name", "handle",
     "picture", "bio", "attachments", "visibility", "imported", "app_id", "reason", "until",
     "statement", "erase", "reporter_id", "suspended_at", "gateway_evidence",

@@ -1,6 +1,7 @@
 import Primitives
 import Sinks
 import Social
+import Visibility
 
 /// A few users do everything in the event catalogue. Their clients also repeat events, hold them back while they are
 /// offline, import old ones, send invalid records, and have different clocks.
@@ -73,6 +74,7 @@ struct Crowd {
     if event.isImported, event.type == .post || event.type == .comment { event.appID = "\(random.next() % 1000)" }
     event.keepsFollowers = action == .lock && !event.isImported && now % 2 == 0
     if event.topic == .userActions, !event.isImported, now % 17 == 0 { event.gatewayStamp = now + 60_000 }
+    if event.dependsOnArrivalOrder, now % 13 == 0 { event.gatewayArrival = now + 60_000 }
     moderators.complete(&event)
     return event
   }

@@ -21,6 +21,21 @@ import Testing
     #expect(!shares.rulesOut(ids[1], applied: 10, start: 10, areCurrent: false), "it was dropped from memory")
   }
 
+  @Test func aRequestWaitsForALogEndThatWasRequestedAfterIt() {
+    let log = PartitionName(.userActions, 0)
+    var barrier = ReadBarrier()
+    func passes(applied: Int64 = 0) -> Bool { barrier.hasPassed(log, since: 100, applied: applied) }
+    barrier.restart(log, at: 10)
+    _ = barrier.learn(ends: [log: 10], askedAt: 100)
+    #expect(!passes())
+    _ = barrier.learn(ends: [log: 12], askedAt: 101)
+    _ = barrier.learn(ends: [log: 20], askedAt: 102)
+    barrier.noteRead(log, upTo: 11)
+    #expect([passes(), passes(applied: 12)] == [false, true])
+    barrier.noteRead(log, upTo: 12)
+    #expect(passes())
+  }
+
   @Test func aDeletionHoldsUntilResultsHavePassedItWithoutHavingIt() {
     var gone = DeletedAccounts()
     gone.began(1, at: 10)

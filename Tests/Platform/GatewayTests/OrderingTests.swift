@@ -30,7 +30,7 @@ private struct Writer {
   }
 }
 
-@Test(arguments: [("unlock", "lock"), ("unblock", "block"), ("follow", "unfollow")])
+@Test(arguments: [("unlock", "lock"), ("unblock", "block"), ("follow", "unfollow"), ("unmute", "mute")])
 func anActionWinsAfterTheClockWasSetBack(_ first: String, _ second: String) throws {
   var writer = Writer()
   #expect(try writer.send(first, at: 7_200_000) == "7200000")
@@ -57,5 +57,6 @@ func anActionWinsAfterTheClockWasSetBack(_ first: String, _ second: String) thro
 @Test func aClientCannotChooseItsStamp() throws {
   var writer = Writer()
   #expect(try writer.send("follow", at: 0, #","gateway_stamp":1"#) == "invalid")
+  #expect(try writer.send("follow", at: 0, #","gateway_arrival":1"#) == "invalid")
   #expect(try writer.send("lock", at: 0, #","keep_followers":"yes""#) == "invalid")
 }

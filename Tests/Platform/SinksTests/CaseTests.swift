@@ -73,6 +73,9 @@ extension World {
   #expect(try readable() == ["first", "second", "evidence"])
   try world.decide(.dismiss, .post(post))
   #expect(try readable() == [])
+  try world.report(.post(post), by: 2)
+  try world.decide(.impose, .user(1), by: 5)
+  #expect(try readable() == [], "the suspension has answered the report")
 }
 
 @Test func aCaseAboutAReplierOpensNoOtherPostOfAPrivateThread() throws {

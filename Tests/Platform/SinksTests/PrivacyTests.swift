@@ -91,6 +91,20 @@ extension World {
   #expect(try world.differences() == [])
 }
 
+@Test(arguments: Store.allCases, [false, true])
+func aThreadThatWasTakenDownWhilePrivateStaysPrivate(_ store: Store, isUpgraded: Bool) throws {
+  let world = try World(store)
+  let post = try world.add(owner, .post(text: "a"))
+  try world.add(friend, .comment(post, text: "reply"))
+  let takedown = Ruling(.impose, .post(post), by: 99, reason: "spam")
+  try world.send(together: [world.event(owner, .lock), world.event(owner, .rule(takedown))])
+  if isUpgraded { try change(world, "DROP TABLE arrival; DROP TABLE mark_arrival; DELETE FROM barrier WHERE kind > 5") }
+  #expect(try world.differences() == [])
+  try world.add(owner, .unlock)
+  #expect(try world.search("reply", as: stranger) == [])
+  #expect(try world.search("reply", as: owner) == ["reply"])
+}
+
 @Test(arguments: Store.allCases) func anUpgradeKeepsDeletedThreadsPrivate(_ store: Store) throws {
   let world = try World(store)
   try world.lockWithFriend()

@@ -69,9 +69,10 @@ final class RecentChanges {
     }
     if !facts.relations.hasNoLocks, let top = event.postInThread.map(facts.relations.threads.top) {
       audiences.update(&facts, for: event, below: top)
-      // Limits and acceptances end with their account.
+      // Limits, acceptances and restores end with their account.
       if fates[.user(top.author)]?.deletedAt != nil {
         facts.relations.limits[top] = nil
+        facts.relations.threads.takedowns[top]?.holds = true
         facts.relations.locks[top.author]?.keptUntil = nil
       }
     }

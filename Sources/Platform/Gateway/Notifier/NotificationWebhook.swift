@@ -65,6 +65,7 @@ extension WebhookMessage {
     if let text = notice.text { json.member("text", AnswerWriter.excerpt(of: text)) }
     if notice.quoted?.isPrivate == true { json.member("private", true) }
     if let terms = notice.terms { AnswerWriter.write(terms: terms, to: &json) }
+    if let explanation = notice.explanation { json.member("explanation", explanation) }
     json.close("}")
     json.close("}")
     body = json.bytes

@@ -86,11 +86,11 @@ export function duration({ until, erase }) {
 
 /**
  * The words of a notification about a decision. Null for any other.
- * @param {{ kind: string, text?: string, statement?: string | null, until?: number, erase?: boolean }} notice
+ * @param {{ kind: string, text?: string, explanation?: string, statement?: string | null, until?: number, erase?: boolean }} notice
  */
 export function decisionNotice(notice) {
   if (!TOLD[notice.kind]) return null;
-  const why = notice.statement || (SANCTIONS.includes(notice.kind) ? "No reason was given." : "");
+  const why = notice.explanation ?? notice.statement ?? "";
   const post = notice.text ? make("blockquote", { class: "excerpt", dir: "auto" }, notice.text) : null;
   return [make("b", {}, TOLD[notice.kind], duration(notice)), post, make("p", { class: "words", dir: "auto" }, why)];
 }

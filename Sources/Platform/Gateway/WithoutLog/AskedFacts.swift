@@ -39,15 +39,13 @@ final class AskedFacts {
   /// The posts above some events that this gateway has written lately.
   var recentThreads: ([Event]) -> Threads = { _ in Threads() }
   /// Whether an id that the results lack is certainly not a share's.
-  var rulesOutShare: (PostID, PartitionName, _ applied: Int64, _ areCurrent: Bool) -> Bool = { $3 }
+  var rulesOutShare: (PostID, PartitionName, _ applied: Int64, _ areCurrent: Bool, _ since: Int64) -> Bool = {
+    _, _, _, areCurrent, _ in areCurrent
+  }
 
   static var now: Int64 { MonotonicClock.nanoseconds / 1_000_000 }
 
-  private lazy var timer = loop.timer { [unowned self] in
-    let due = attempts
-    attempts = []
-    for attempt in due { attempt() }
-  }
+  private lazy var timer = loop.timer { [unowned self] in retryNow() }
 
   private lazy var posts = SharedLookUp<PostReference, SocialReader.Originals>(loop, timeout: timeouts.lookUp) {
     [reader] references in { try? reader.originals(forWriting: Set(references)) }
@@ -117,7 +115,7 @@ final class AskedFacts {
       search.learn(found?.posts) { id in
         let name = partition(of: id.author)
         let progress = found?.progress[id.author]
-        return rulesOutShare(id, name, progress?.next ?? 0, isComplete(name, progress, since))
+        return rulesOutShare(id, name, progress?.next ?? 0, isComplete(name, progress, since), since)
       }
       guard found != nil, !search.open.isEmpty, mayWait(since: since) else {
         return done(search.originals, search.open.isEmpty)
@@ -131,6 +129,12 @@ final class AskedFacts {
   }
 
   private func mayWait(since: Int64) -> Bool { Self.now - since < timeouts.resultsMilliseconds }
+
+  func retryNow() {
+    let due = attempts
+    attempts = []
+    for attempt in due { attempt() }
+  }
 
   func soon(_ attempt: @escaping () -> Void) {
     if attempts.isEmpty { timer.start(after: .milliseconds(40)) }

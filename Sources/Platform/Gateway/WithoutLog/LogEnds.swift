@@ -3,7 +3,7 @@ import Records
 import Sinks
 import Social
 
-/// Tells a gateway that does not read a topic where its partitions end.
+/// Tells a gateway where a topic's partitions end.
 struct LogEnds: Sendable {
   enum Event: Sendable {
     /// The ends were at least these at the time of the question, in milliseconds of the monotonic clock.
@@ -20,11 +20,21 @@ struct LogEnds: Sendable {
 
   /// Runs until its task is cancelled.
   func askForEnds() async {
-    await repeating(every: .milliseconds(counts.areMany ? 250 : 100)) { log in
-      let askedAt = MonotonicClock.nanoseconds / 1_000_000
-      let ends = await log.ends().map { (PartitionName(topic, $0.key), $0.value) }
-      deliver(.ends(Dictionary(uniqueKeysWithValues: ends), askedAt: askedAt))
+    await repeating(every: .milliseconds(counts.areMany ? 250 : 100)) { log in await deliverEnds(of: &log) }
+  }
+
+  /// Asks once for each request. Runs until its task is cancelled.
+  func askForEnds(on requests: AsyncStream<Void>) async {
+    var requests = requests.makeAsyncIterator()
+    await repeating(every: .milliseconds(1)) { log in
+      if await requests.next() != nil { await deliverEnds(of: &log) }
     }
+  }
+
+  private func deliverEnds(of log: inout TopicReader) async {
+    let askedAt = MonotonicClock.nanoseconds / 1_000_000
+    let ends = await log.ends().map { (PartitionName(topic, $0.key), $0.value) }
+    deliver(.ends(Dictionary(uniqueKeysWithValues: ends), askedAt: askedAt))
   }
 
   /// Transaction markers and aborted records have offsets that no results reach. So where results have stood before a
@@ -90,7 +100,7 @@ struct LogEnds: Sendable {
           topic.nameInCluster, servers: bootstrapServers, clientID: "streamsocial-gateway",
           patience: .init(silence: .seconds(1), recovery: .zero))
       }
-      try? await Task.sleep(for: interval)
+      try? await Task.sleep(for: log == nil ? max(interval, .milliseconds(100)) : interval)
     }
   }
 }

@@ -14,6 +14,8 @@ struct UnappliedEvents {
   var partitions: Set<PartitionName> { Set(events.lazy.map(\.place.partition)) }
 
   mutating func add(_ event: Event, arrival: Int64, at place: LogPlace) {
+    // A register keeps its newest stamp, so its writes need not be forgotten.
+    guard WriteFacts.learns(from: event) else { return writeGuard.note(event, arrival: arrival) }
     if events.count == Self.mostEvents { keep(Array(events.suffix(Self.mostEvents / 2))) }
     events.append((event, arrival, place))
     writeGuard.note(event, arrival: arrival)

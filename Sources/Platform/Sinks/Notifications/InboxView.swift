@@ -33,6 +33,13 @@ public struct Notice: Sendable, Equatable {
   /// Nil unless it is about a moderator's decision.
   public var terms: Ruling.Terms?
 
+  /// Why a sanction was imposed. A moderator's `reason` is confidential, so it cannot replace a missing statement.
+  package var explanation: String? {
+    guard kind == .takeDown || kind == .suspend else { return nil }
+    let subject = kind == .takeDown ? "this post" : "your account"
+    return terms?.statement ?? "A moderator found that \(subject) breaks the rules of this service."
+  }
+
   /// The newest comment, if it is about comments.
   public var comment: PostID? { kind == .comment ? names.first.map { PostID(author: $0, id: newest) } : nil }
 
@@ -75,6 +82,11 @@ package struct InboxView {
 
   package static func slot(_ id: EventID) -> Int64 { NotificationTables.slot(id) }
 
+  /// An id above all others of this one's half day.
+  package static func endOfSlot(_ id: EventID) -> EventID {
+    EventID(atLeast: (slot(id) + 1) * NotificationTables.slotMilliseconds)
+  }
+
   package func isGone(_ user: UserID) throws(DatabaseError) -> Bool { try !rows.gone(among: [user]).isEmpty }
 
   package func progress(around users: Set<UserID>) throws(DatabaseError) -> [UserID: SocialReader.Progress] {
@@ -87,11 +99,12 @@ package struct InboxView {
       read: { post, _ in post })
   }
 
-  package func mentions(_ key: String, before: EventID, count: Int) throws(DatabaseError) -> [Notice] {
+  package func mentions(_ key: String, after: EventID? = nil, before: EventID, count: Int) throws(DatabaseError)
+    -> [Notice]
+  {
     try rows.all(
       "SELECT user, post, id FROM mention WHERE key = ?1 AND id < ?2 AND id > ?3 ORDER BY id DESC LIMIT ?4", key,
-      before,
-      NotificationTables.imported, count
+      before, after ?? NotificationTables.imported, count
     ) {
       guard let post = $0.entry(0), let id = $0.eventID(2) else { return nil }
       return Notice(kind: .mention, post: post, people: 1, names: [post.author], newest: id)

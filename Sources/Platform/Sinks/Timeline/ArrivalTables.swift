@@ -13,7 +13,11 @@ struct ArrivalTables {
       optional: ["recipient"], key: "user, id, imported"),
   ]
 
-  static let indexes = "CREATE INDEX arrival_recipient ON arrival(recipient, time) WHERE recipient IS NOT NULL;"
+  static let indexes = """
+    CREATE INDEX arrival_recipient ON arrival(recipient, time) WHERE recipient IS NOT NULL;
+    CREATE INDEX arrival_time ON arrival(time) WHERE imported = 0;
+    CREATE INDEX mark_arrival_time ON mark_arrival(time);
+    """
 
   /// An SQL expression for the arrival of the bond `b`. It is NULL if the bond was on time.
   static let ofBond = "(SELECT min(a.time) FROM arrival a WHERE a.user = b.user AND a.id = b.id)"
@@ -54,6 +58,24 @@ struct ArrivalTables {
     }
     insert.bind(5, change.arrival)
     try insert.run()
+  }
+}
+
+extension SocialReader {
+  /// The newest arrival time up to `limit`, from which a starting gateway continues its `ArrivalClock`.
+  package func newestArrival(notAfter limit: Int64) throws(DatabaseError) -> Int64 {
+    let queries = [
+      "SELECT a.time FROM arrival a WHERE imported = 0 AND a.time <= ?1 ORDER BY a.time DESC LIMIT 1",
+      "SELECT m.time FROM mark_arrival m WHERE m.time <= ?1 ORDER BY m.time DESC LIMIT 1",
+      "SELECT arrival FROM report WHERE arrival <= ?1 ORDER BY id DESC LIMIT 1",
+      "SELECT arrival FROM ruling WHERE arrival <= ?1 ORDER BY id DESC LIMIT 1",
+    ]
+    let lastRecords = try progress(of: .timeline).values.map(\.time).filter { $0 <= limit }
+    return try view { view throws(DatabaseError) in
+      var times = lastRecords
+      for sql in queries { times += try view.rows.all(sql, limit) { $0.integer(0) } }
+      return times.max() ?? 0
+    }
   }
 }
 

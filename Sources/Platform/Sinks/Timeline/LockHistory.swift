@@ -6,16 +6,20 @@ import Social
 /// - `lockStart`: when the last lock of a public account began, if it was imported or keeps the followers. `until` is 1
 ///   in the second case.
 /// - `privateDeletion`: a post that was deleted while its account was private.
+/// - `privateTakedown`: the same for a takedown. It has no effect while the post is restored.
 struct LockHistory {
   /// Release 0.5 stored no such rows. These threads are private at the upgrade, and stay so.
   static let backfill = """
     INSERT INTO barrier SELECT d.user, \(barrier: .privateDeletion), d.target, 0, 0 FROM bond b CROSS JOIN barrier d
     WHERE b.kind = \(bond: .lock) AND d.user = b.user AND d.kind = \(barrier: .post) ON CONFLICT DO NOTHING;
+    INSERT INTO barrier SELECT r.user, \(barrier: .privateTakedown), r.target, 0, 0 FROM bond b CROSS JOIN ruling r
+    WHERE b.kind = \(bond: .lock) AND r.user = b.user AND r.kind = \(target: .post) AND r.verb = 0 ON CONFLICT DO NOTHING;
     """
 
   private let clearStart: any RowWrite
   private let setStart: any RowWrite
   private let keepPrivate: any RowWrite
+  private let keepTakedownPrivate: any RowWrite
 
   /// A condition in SQL.
   static func isLocked(_ user: String) -> String {
@@ -39,6 +43,13 @@ struct LockHistory {
         INSERT INTO barrier SELECT g.user, \(barrier: .lockStart), g.user, g.since, g.keeps FROM given g
         WHERE NOT \(Self.isLocked("g.user")) ON CONFLICT DO NOTHING
         """))
+    keepTakedownPrivate = try prepare(
+      WriteSQL(
+        given: "user bytea, target bytea",
+        """
+        INSERT INTO barrier SELECT g.user, \(barrier: .privateTakedown), g.target, 0, 0 FROM given g
+        WHERE \(Self.isLocked("g.user")) ON CONFLICT DO NOTHING
+        """))
     keepPrivate = try prepare(
       WriteSQL(
         given: "user bytea, target bytea",
@@ -57,6 +68,11 @@ struct LockHistory {
       keepPrivate.bind(1, post.author)
       keepPrivate.bind(2, post)
       try keepPrivate.run()
+    case .rule(let ruling) where ruling.kind == .impose:
+      guard let post = ruling.target.post else { return }
+      keepTakedownPrivate.bind(1, post.author)
+      keepTakedownPrivate.bind(2, post)
+      try keepTakedownPrivate.run()
     case .lock:
       clearStart.bind(1, change.event.user)
       try clearStart.run()

@@ -69,7 +69,9 @@ extension TimelineView {
       sanctionsOf: sanctionable + all.map { .user($0.user) }, in: threads)
     // If the top of a thread is missing, streams must know whether it could matter.
     let adrift = comments.filter { $0.about.flatMap(threads.firstPost) == nil }.map(\.post.author)
-    let audiences = [found.locks(of: tops.map(\.author) + all.map(\.user)), found.ties(around: comments)]
+    let audiences = [
+      found.locks(of: tops.map(\.author) + all.map(\.user)), found.takedowns(of: tops), found.ties(around: comments),
+    ]
     try rows.run(found.around(adrift, kinds: [.block]) + audiences + [found.unhides(of: comments)])
     return reviews.map { review in
       var facts = review.facts

@@ -23,7 +23,7 @@ package struct TimelineTables: SinkTables {
     case post = 1
     case account, block, hide, lock
     /// See `LockHistory`.
-    case lockStart, privateDeletion
+    case lockStart, privateDeletion, privateTakedown
   }
 
   private let insertPost: any RowWrite

@@ -44,7 +44,25 @@ extension RelationRows {
         self.relations.threads.wasPrivateAtDeletion[all[place]] = true
       }
     }
-    return [locks(of: all.map(\.author)), limits]
+    return [locks(of: all.map(\.author)), limits, takedowns(of: all)]
+  }
+
+  /// The takedowns of these first posts. A deleted account has no sanctions, so nothing restores its posts.
+  func takedowns(of tops: [PostID]) -> LookUp {
+    let sql = """
+      SELECT stamp, holds FROM sanction WHERE user = ?1 AND kind = \(target: .post) AND id = ?2
+      UNION ALL SELECT NULL, 1 FROM barrier WHERE user = ?1 AND kind = \(barrier: .privateTakedown) AND target = ?3
+      """
+    return LookUp(sql, tops.map { [$0.author, $0.id, $0] }, isOwn: true) { place, row in
+      var takedown = self.relations.threads.takedowns[tops[place]] ?? .init(stamp: .max, holds: true, wasPrivate: false)
+      if let stamp = row.optionalInteger(0) {
+        takedown.stamp = stamp
+        takedown.holds = row.integer(1) == 1
+      } else {
+        takedown.wasPrivate = true
+      }
+      self.relations.threads.takedowns[tops[place]] = takedown
+    }
   }
 
   /// Whether these bonds hold, and when they last ended.
@@ -107,6 +125,15 @@ extension TimelineView {
     let found = RelationRows()
     try rows.run([found.locks(of: users)])
     return found.relations.locks
+  }
+
+  /// The threads of these posts, and what makes them private.
+  package func audiences(of posts: [PostID]) throws(DatabaseError) -> Relations {
+    if posts.isEmpty { return Relations() }
+    let found = RelationRows()
+    found.relations.threads = try threads(above: posts)
+    try rows.run(found.restrictions(of: posts.map(found.relations.threads.top)))
+    return found.relations
   }
 
   /// The private accounts among living users.
@@ -181,7 +208,8 @@ extension SocialReader {
   {
     let sql = """
       \(TimelineView.lockedQuery) UNION ALL SELECT user FROM reply_limit
-      UNION ALL SELECT user FROM barrier WHERE kind IN (\(barrier: .lock), \(barrier: .privateDeletion))
+      UNION ALL SELECT user FROM barrier
+      WHERE kind IN (\(barrier: .lock), \(barrier: .privateDeletion), \(barrier: .privateTakedown))
       """
     return try view { view throws(DatabaseError) in
       var summary = initial

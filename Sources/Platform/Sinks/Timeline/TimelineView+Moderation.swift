@@ -147,8 +147,9 @@ extension TimelineView {
     let sanctions = try relations(for: [], deletionsOf: [], sanctionsOf: targets).sanctions
     let sanctioned = targets.filter { sanctions[Sanction($0, by: .moderators)]?.holds == true }
     let closings = try closings(of: reports)
+    let isSuspended = try absences(among: [user])[user] == .suspended
     let isReported = reports.contains {
-      closings.isOpen(by: $0.reporter, about: $0.target, arrival: $0.arrival, isSuspended: false)
+      closings.isOpen(by: $0.reporter, about: $0.target, arrival: $0.arrival, isSuspended: isSuspended)
     }
     return (isReported || sanctioned.contains(.user(user)), Set(sanctioned.compactMap(\.post)))
   }

@@ -5,55 +5,68 @@ import Visibility
 /// The look-ups for `OrderingRules`.
 extension TimelineView {
   private static let bondStampQuery = """
-    SELECT stamp FROM bond WHERE user = ?1 AND kind = ?2 AND target = ?3
-    UNION ALL SELECT stamp FROM ended WHERE user = ?1 AND kind = ?2 AND target = ?3
+    SELECT stamp, 1 FROM bond WHERE user = ?1 AND kind = ?2 AND target = ?3
+    UNION ALL SELECT stamp, 0 FROM ended WHERE user = ?1 AND kind = ?2 AND target = ?3
     """
   private static let shareStampQuery =
-    "SELECT stamp FROM post INDEXED BY post_share WHERE user = ?1 AND kind = \(post: .share) AND about = ?2"
+    "SELECT stamp, 1 FROM post INDEXED BY post_share WHERE user = ?1 AND kind = \(post: .share) AND about = ?2"
 
   /// Adds the stored stamps that these events must not precede, and finds the retries among them.
   func addOrder(forWriting events: [Event], to facts: inout WriteFacts) throws(DatabaseError) {
-    facts.overwrittenStamps = try stamps(overwrittenBy: events.filter { $0.isLastWriterWins && !$0.changesAccess })
-    let changes = events.filter { $0.changesAccess || $0.type == .limitReplies }
-    if changes.isEmpty { return }
-    let bonds = changes.flatMap(\.relatedBonds)
+    let registers = try self.registers(writtenBy: events)
+    facts.registers = registers
+    let bonds = events.flatMap(\.relatedBonds)
     let found = RelationRows()
     found.relations = facts.relations
-    try rows.run([
-      found.locks(of: bonds.filter { $0.kind == .lock }.map(\.user)),
-      found.states(of: bonds.filter { $0.kind != .lock }), found.blocks(Set(bonds.filter { $0.kind == .block })),
-    ])
+    if !bonds.isEmpty {
+      try rows.run([
+        found.locks(of: bonds.filter { $0.kind == .lock }.map(\.user)),
+        found.states(of: bonds.filter { $0.kind != .lock }), found.blocks(Set(bonds.filter { $0.kind == .block })),
+      ])
+    }
     facts.relations = found.relations
-    // Most of them are first follows, which cannot be retries.
-    let repeats = changes.filter { $0.type != .follow || Bond.of($0).flatMap { found.relations.bonds[$0.bond] } != nil }
+    // Most of them are first follows and likes, which cannot be retries.
+    let repeats = events.filter { event in
+      if event.type == .follow { return Bond.of(event).flatMap { found.relations.bonds[$0.bond] } != nil }
+      var mayRepeat = event.changesAccess
+      event.forEachRegister { if registers.versions[$0] != nil { mayRepeat = true } }
+      return mayRepeat
+    }
     if repeats.isEmpty { return }
     for (event, digest) in zip(repeats, try rows.firstDigests(forIDsOf: repeats)) where digest != nil {
       facts.retries.insert(event.postID)
     }
   }
 
-  private func stamps(overwrittenBy events: [Event]) throws(DatabaseError) -> [EventID: Int64] {
-    if events.isEmpty { return [:] }
-    var stamps: [EventID: Int64] = [:]
-    var keys: [String: [(event: EventID, key: [any QueryValue])]] = [:]
-    for event in events {
-      func ask(_ sql: String, _ key: any QueryValue...) { keys[sql, default: []].append((event.id, key)) }
-      if let bond = Bond.of(event)?.bond { ask(Self.bondStampQuery, bond.user, bond.kind.rawValue, bond.target) }
-      switch event.action {
-      case .unshare(let post): ask(Self.shareStampQuery, event.user, post)
-      case .edit(let post, _): ask("SELECT stamp FROM amend WHERE user = ?1 AND id = ?2", event.user, post.id)
-      case .limitReplies(let post, _):
-        ask("SELECT stamp FROM reply_limit WHERE user = ?1 AND id = ?2", event.user, post.id)
-      case .profile: ask("SELECT stamp FROM profile WHERE user = ?1", event.user)
-      default: break
+  private func registers(writtenBy events: [Event]) throws(DatabaseError) -> Registers {
+    var wanted: Set<Register> = []
+    for event in events { event.forEachRegister { wanted.insert($0) } }
+    var found = Registers()
+    if wanted.isEmpty { return found }
+    var keys: [String: [(register: Register, key: [any QueryValue])]] = [:]
+    for register in wanted {
+      func ask(_ sql: String, _ key: any QueryValue...) { keys[sql, default: []].append((register, key)) }
+      switch register {
+      case .bond(let bond):
+        ask(Self.bondStampQuery, bond.user, bond.kind.rawValue, bond.target)
+        if bond.kind == .share { ask(Self.shareStampQuery, bond.user, bond.target) }
+      case .text(let post): ask("SELECT stamp, 0 FROM amend WHERE user = ?1 AND id = ?2", post.author, post.id)
+      case .replyLimit(let post):
+        ask("SELECT stamp, 0 FROM reply_limit WHERE user = ?1 AND id = ?2", post.author, post.id)
+      case .profile(let user, let part):
+        ask("SELECT stamp, 0 FROM profile WHERE user = ?1 AND part = ?2", user, part.rawValue)
       }
     }
     let lookUps = keys.map { sql, asked in
       LookUp(sql, asked.map { $0.key }, isOwn: true) { place, row in
-        stamps[asked[place].event] = max(row.integer(0), stamps[asked[place].event] ?? .min)
+        let register = asked[place].register
+        let holds = row.integer(1) == 1
+        // A stored bond that holds is newer than its last end.
+        guard holds || found.versions[register] == nil else { return }
+        found.set(register, stamp: row.integer(0), holds: holds)
       }
     }
     try rows.run(lookUps)
-    return stamps
+    return found
   }
 }

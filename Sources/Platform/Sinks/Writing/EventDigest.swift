@@ -15,6 +15,7 @@ package struct EventDigest: Hashable, Sendable {
     var event = event
     event.evidence = nil
     event.gatewayStamp = nil
+    event.gatewayArrival = nil
     event.attachments = event.attachments.map(Self.normalized)
     self = HashFunction.sha256.hash(event.json).withUnsafeBytes { EventDigest(stored: $0, at: 0) }
   }

@@ -45,7 +45,8 @@ package struct RecordCheck {
     switch Self.content(of: record, in: partition, counts) {
     case .event(let event), .stub(let event?):
       guard sink.uses(event) else { return .unused }
-      return .event(Change(event: event, offset: record.offset, arrival: LogClock.possible(record.timestamp)))
+      let arrival = event.arrival(timestamp: LogClock.possible(record.timestamp))
+      return .event(Change(event: event, offset: record.offset, arrival: arrival))
     case .stub(nil): return .unused
     case .aside(let reason): return .aside(reason)
     case .unknown(let type): return .unknown(type)

@@ -48,12 +48,11 @@ extension WriteFacts {
   /// `now` is the timestamp of the event's record.
   package func placement(of event: Event, now: Int64) -> Placement {
     if event.isImported || retries.contains(event.postID) { return .unchanged }
-    guard event.changesAccess else {
-      guard let newest = overwrittenStamps[event.id] else { return .unchanged }
-      // A stamp in the future was assigned before the clock was set back. Of equal stamps, the later record wins.
-      if newest > now { return .stamped(newest) }
-      return event.type == .limitReplies && event.stamp(arrival: now) < newest ? .superseded : .unchanged
+    if event.type == .markRead, let arrival = event.gatewayArrival {
+      // The notifications from before the clock was set back are dated after the mark's id.
+      return now - event.id.milliseconds > Self.maxClockSkewMilliseconds ? .unchanged : .stamped(arrival)
     }
+    guard event.changesAccess else { return placementInRegisters(of: event, now: now) }
     let new = Relations.State(after: event, arrival: now)
     let own = states(overwrittenBy: event)
     let dependency = newestDependency(of: event)
@@ -67,12 +66,32 @@ extension WriteFacts {
       let wasOffline = now - new.stamp > Self.maxClockSkewMilliseconds
       // Otherwise a gateway may have advanced the undone stamp, which then says nothing about the device's order.
       let isOrderKnown = dependency < new.stamp
-      if wasOffline, isOrderKnown, kind == .follow || kind == .block { return .unchanged }
       // In doubt, nothing that grants access is moved past a newer action.
       guard !wasOffline, !isOrderKnown, kind == .follow || event.type == .block else { return .superseded }
     }
     let earliest = max(undone, dependency + 1)
     return new.stamp < earliest ? .stamped(earliest) : .unchanged
+  }
+
+  /// The fields of an edit or a profile merge one by one, so an event is superseded only if all of them lose.
+  private func placementInRegisters(of event: Event, now: Int64) -> Placement {
+    guard event.writesRegisters, !registers.events.contains(event.postID) else { return .unchanged }
+    let stamp = event.stamp(arrival: now)
+    var newest = Int64.min
+    var takesEffect = false
+    event.forEachRegister { register in
+      guard let current = registers.versions[register], current.stamp > stamp else {
+        takesEffect = true
+        return
+      }
+      newest = max(newest, current.stamp)
+      if current.holds == event.type.traits.bond?.begins { takesEffect = true }
+    }
+    // A stamp in the future was assigned before the clock was set back. Of equal stamps, the later record wins.
+    if newest > now { return .stamped(newest) }
+    // A late handle becomes a former one, to which the mentions of its time resolve.
+    if case .profile(let parts) = event.action, parts.count == 1, parts[.handle]?.isEmpty == false { return .unchanged }
+    return takesEffect ? .unchanged : .superseded
   }
 
   private func states(overwrittenBy event: Event) -> [Relations.State] {

@@ -41,7 +41,9 @@ extension Viewer {
     var isTopKnown = post.about == nil || around.hasNoLocks || around.threads.tops.contains(top)
     if flaw("a reply below a missing post is public") { isTopKnown = true }
     var isPublic = post.about == nil && post.isAuthorLocked == false || around.isPublic(top.author)
-    if around.threads.staysPrivate(top) { isPublic = false }
+    // A first post that is taken down has its account's audience among moderators.
+    let isReplyOrDeleted = post.about != nil || around.threads.wasPrivateAtDeletion[top] == true
+    if isReplyOrDeleted, around.threads.staysPrivate(top) { isPublic = false }
     if flaw("a reply has the audience of its own author") { isPublic = post.isAuthorLocked != true }
     if post.share != nil, flaw("a share publishes a private post") { isPublic = true }
     let lock = isPublic ? nil : around.locks[top.author]
