@@ -23,6 +23,8 @@ public struct RaftConfiguration: Hashable, Sendable {
   public var leaderGoneJitter: TimeSpan = .milliseconds(8)
   /// `streamsocial.founding.wait.ms`: how long a single voter with a new disk listens for an existing cluster.
   public var foundingWait: TimeSpan = .zero
+  /// An offset that was committed before this start. An incomplete voter supports no candidate whose log ends below it.
+  package var knownCommitted: Offset = .zero
 
   public init(
     electionTimeout: TimeSpan, fetchTimeout: TimeSpan, electionBackoffMax: TimeSpan, requestTimeout: TimeSpan

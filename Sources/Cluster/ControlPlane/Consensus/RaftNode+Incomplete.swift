@@ -7,7 +7,8 @@ import Primitives
 /// nothing.
 ///
 /// There is one exception: it takes part if it has heard from *all* other voters and none has a better log than the
-/// candidate. This is so in a new cluster, or after a loss that no rule could repair.
+/// candidate, unless that log lacks records that this voter knows to be committed. This is so in a new cluster, or after
+/// a majority has lost its disks.
 extension RaftNode {
   /// Whether this node may not vote or acknowledge records yet. With an empty log, a controller cannot know whether it
   /// is a voter. So this holds for all controllers.
@@ -21,6 +22,7 @@ extension RaftNode {
   /// Whether all voters except `candidate` and this node reported recently, and none has a log better than `end` or has
   /// reached `epoch`. In an epoch that was reached, this node may have voted for another candidate and forgotten it.
   private func isBest(_ end: OffsetAndEpoch, in epoch: LeaderEpoch, candidate: BrokerID) -> Bool {
+    guard end.offset >= configuration.knownCommitted else { return false }
     guard let electorate = voters(of: candidate, at: end) else { return false }
     return electorate.allSatisfy { voter in
       if voter == identity.id || voter == candidate { return true }
@@ -28,6 +30,16 @@ extension RaftNode {
         return false
       }
       return logEnd.end <= end && report.epoch < epoch
+    }
+  }
+
+  /// Whether all other voters have reported, and neither their logs nor this one has all committed records.
+  package func hasQuorumLostRecords(_ log: some RaftLog) -> Bool {
+    let committed = configuration.knownCommitted
+    guard isIncomplete, log.endOffset < committed, case .unattached = state, !searchable.isEmpty else { return false }
+    return searchable.allSatisfy { voter in
+      guard let logEnd = reports[voter]?.logEnd else { return false }
+      return now < logEnd.at + reportLifetime && logEnd.end.offset < committed
     }
   }
 

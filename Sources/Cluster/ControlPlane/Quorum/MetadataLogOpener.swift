@@ -105,8 +105,8 @@ package struct SyncedMark {
   let path: String
   let files: any FileSystem
 
-  package init(in directory: String, _ files: any FileSystem) {
-    path = directory + "/synced-offset"
+  package init(in directory: String, _ files: any FileSystem, name: String = "synced-offset") {
+    path = "\(directory)/\(name)"
     self.files = files
   }
 

@@ -37,6 +37,7 @@ package final class QuorumNode {
   /// Nil unless this node is a single founder. Set it before `start`.
   package var founderNote: FounderNoteFile?
   private let stateFile: QuorumStateFile
+  private let checkpoint: CommittedCheckpoint
   package let loop: any Loop
   package let log: Logger
   private let peers: VoterChannels
@@ -68,13 +69,14 @@ package final class QuorumNode {
 
   package init(
     _ loop: any Loop, members: QuorumMembers, settings: SettingSources, directoryID: UUID128, metadataLog: MetadataLog,
-    stateFile: QuorumStateFile, random: RandomSource, log: Logger
+    stateFile: QuorumStateFile, checkpoint: CommittedCheckpoint, random: RandomSource, log: Logger
   ) throws {
     self.loop = loop
     self.log = log
     self.members = members
     self.metadataLog = metadataLog
     self.stateFile = stateFile
+    self.checkpoint = checkpoint
     requestTimeout = settings.span(.controllerQuorumRequestTimeoutMs)
     snapshotAfterBytes = settings.integer(.metadataLogMaxRecordBytesBetweenSnapshots)
     var configuration = RaftConfiguration(
@@ -84,6 +86,7 @@ package final class QuorumNode {
     // A leader may stand still for the rest of the timeout without losing its role.
     configuration.fetchMaxWait = min(configuration.fetchMaxWait, configuration.fetchTimeout / 6)
     configuration.foundingWait = settings.span(.streamsocialFoundingWaitMs)
+    configuration.knownCommitted = checkpoint.offsetAtStart
     // A single founder that lost its disk would found a second cluster beside the controllers that came later.
     let rejoins = members.voters.map(\.id) == [members.nodeID] && members.bootstrapServers.count > 1
     let voters = rejoins && metadataLog.endOffset == .zero ? [] : members.voters
@@ -166,6 +169,7 @@ package final class QuorumNode {
     peers.close()
     inquirers.close()
     metadataLog.close()
+    checkpoint.close()
   }
 
   /// Forgets the requests that wait for a response, because they may hold this node.
@@ -203,6 +207,11 @@ package final class QuorumNode {
     pending.removeAll(keepingCapacity: true)
     isStepping = false
     armTimer()
+    if raft.hasQuorumLostRecords(metadataLog) {
+      fail(
+        "every controller's metadata log ends below the committed offset \(checkpoint.offsetAtStart). "
+          + CommittedCheckpoint.advice)
+    }
   }
 
   private func armTimer() {
@@ -384,6 +393,9 @@ package final class QuorumNode {
     }
     if isNews, !image.leaderless.isEmpty { warnOfLosses(among: records.map(\.record)) }
     noteGrowth()
+    // A node that runs has already recorded the loss, if the quorum has continued with a shorter log.
+    if hasCaughtUp { try? checkpoint.lower(to: end) }
+    checkpoint.advance(over: records, flushedOffset: metadataLog.flushedOffset)
     subscriber?.metadataCommitted(records, upTo: end)
     controller?.quorumCommitted(upTo: end)
     applied?()

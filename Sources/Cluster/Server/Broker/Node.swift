@@ -59,7 +59,8 @@ public final class Node: @unchecked Sendable {
     members.statesClusterID = configuration.clusterID != nil
     let quorum = try QuorumNode(
       loop, members: members, settings: configuration.sources, directoryID: directory.id,
-      metadataLog: directory.metadataLog, stateFile: directory.stateFile, random: seed.stream("quorum"), log: log)
+      metadataLog: directory.metadataLog, stateFile: directory.stateFile, checkpoint: directory.committed,
+      random: seed.stream("quorum"), log: log)
     self.quorum = quorum
     quorum.founderNote = try configuration.founderNotePath.map {
       try FounderNoteFile(path: $0, machine.files, listener: security.listener.name)

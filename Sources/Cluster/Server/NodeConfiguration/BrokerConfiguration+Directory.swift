@@ -36,6 +36,7 @@ extension BrokerConfiguration {
       directory: folder, files: files, wasCleanShutdown: false, wallClock: { 0 }, beforeLoss: {})
     if log.voters == nil { try file.checkVoters(of: nodeID) }
     try log.declareComplete()
+    try CommittedCheckpoint(in: directory.path, files).lower(to: log.endOffset)
     var state = try file.read() ?? QuorumState()
     if log.lastEpoch > state.epoch { state = QuorumState(epoch: log.lastEpoch) }
     state.isIncomplete = false

@@ -1,10 +1,13 @@
 import BackupRounds
+import LogStore
 import Machine
+import Metadata
 import NodeConfiguration
 import Partitions
 import Peers
 import Primitives
 import Quorum
+import Redundancy
 import Secrets
 
 extension MetadataChanges: MetadataSubscriber {}
@@ -25,6 +28,8 @@ final class BrokerRole: @unchecked Sendable {
   private let securities: [ListenerSecurity]
   private var state = BrokerState.starting
   private var isOpen = false
+  /// The metadata offset that was committed before this start. Nil once it has been compared with the quorum's log.
+  private var committedAtStart: Offset?
 
   /// Opens the partitions' logs.
   init(
@@ -34,6 +39,7 @@ final class BrokerRole: @unchecked Sendable {
     let configuration = directory.configuration
     let loop = machine.data
     let log = directory.log
+    committedAtStart = directory.committed.offsetAtStart
     power = configuration.watchesPower ? PowerWatch(directory, on: machine) : nil
     let storage = try directory.openLogs(on: machine, random: random.stream("storage"))
     if storage.wasJournalDamaged { power?.journalWasDamaged() }
@@ -76,6 +82,7 @@ final class BrokerRole: @unchecked Sendable {
       largeBatches.forget(session.number)
     }
     partitions.metadata.handled = { [weak self] in
+      self?.recordLostMetadata()
       self?.power?.metadataChanged(cluster)
       self?.handlers.metadataChanged()
       self?.openToClients()
@@ -99,6 +106,22 @@ final class BrokerRole: @unchecked Sendable {
     partitions.isRunning = state == .running
     data.cluster.brokerEpoch = epoch
     openToClients()
+  }
+
+  /// A broker's epoch is the offset of its registration. If that offset was committed before, the controllers have lost
+  /// records, and have continued without them.
+  private func recordLostMetadata() {
+    let cluster = data.cluster
+    guard let committed = committedAtStart, cluster.knowsThisStart, let own = cluster.image.broker(cluster.nodeID) else {
+      return
+    }
+    committedAtStart = nil
+    let registration = Offset(own.epoch.rawValue)
+    guard registration < committed else { return }
+    data.log.error("the controllers have lost metadata", "committed=\(committed) registration=\(registration)")
+    let name = TopicPartition(TopicName.clusterMetadata, PartitionID(0))
+    // The ledger retries a failed write.
+    try? data.storage.losses.record(DataLoss(.truncated, name, Offset.zero..<Offset.zero, at: data.wallClock))
   }
 
   /// Lets clients in once the controller has registered this start of the broker and its metadata includes that. Until

@@ -21,6 +21,7 @@ struct NodeDirectory {
   let files: any FileSystem
   let stateFile: QuorumStateFile
   let metadataLog: MetadataLog
+  let committed: CommittedCheckpoint
   /// The voters until the log names some.
   let voters: [QuorumVoter]
   private let reserve: DiskReserve
@@ -60,6 +61,11 @@ struct NodeDirectory {
     id = try directory.open(
       clusterID: clusterID, nodeID: configuration.nodeID, newDirectoryID: .random(using: &seed)
     ).directoryID
+    let committed = CommittedCheckpoint(in: path, files)
+    self.committed = committed
+    if committed.offsetAtStart > .zero, !files.exists(metadataPath), Self.isSoleVoter(configuration, files) {
+      throw Self.soleVoterRefusal(metadataPath, "is missing")
+    }
     // Before `quorum-state` is rewritten, which removes the evidence of a copy.
     if !stateFile.isOriginal { try directory.syncAfterCopy() }
     let isCopy = stateFile.isCopy
@@ -90,6 +96,12 @@ struct NodeDirectory {
     if let damage = metadataLog.damage {
       log.warn("metadata log was damaged, and is copied again from the quorum's leader", "reason=\"\(damage)\"")
     }
+    if metadataLog.endOffset < committed.offsetAtStart {
+      let problem = "ends at offset \(metadataLog.endOffset), below the committed offset \(committed.offsetAtStart)"
+      if Self.isSoleVoter(configuration, files) { throw Self.soleVoterRefusal(metadataPath, problem) }
+      log.warn("metadata log \(problem)", "next=\"the node waits for a controller that has these records\"")
+      try stateFile.markIncomplete()
+    }
     if metadataLog.voters == nil { try stateFile.checkVoters(of: configuration.nodeID) }
     // A broker alone stores neither epochs nor records durably. If it becomes a controller, it must not rely on them.
     if !configuration.roles.isController, try stateFile.read()?.isIncomplete != true { try stateFile.markIncomplete() }
@@ -111,11 +123,8 @@ struct NodeDirectory {
     on loop: any Loop
   ) throws -> MetadataLog {
     let path = "\(configuration.logDirectory)/\(QuorumWire.topic)-0"
-    let isSoleVoter =
-      configuration.voters.map(\.id) == [configuration.nodeID] && configuration.bootstrapServers.count <= 1
-      && configuration.founderNotePath.map(files.exists) != true
     // Without the synced offset, corruption cannot be told from the torn write of a crash.
-    let refusesLoss = isSoleVoter && SyncedMark(in: path, files).read() != nil
+    let refusesLoss = isSoleVoter(configuration, files) && SyncedMark(in: path, files).read() != nil
     let refusal = FileError(.inputOutput, operation: "recovery", path: path)
     do {
       return try MetadataLog(
@@ -126,11 +135,18 @@ struct NodeDirectory {
           try stateFile.markIncomplete()
         })
     } catch LogError.file(refusal) {
-      throw ConfigurationError(
-        "the metadata log in \(path) is corrupt, and no other controller has a replica. Restore a backup. To start "
-          + "without the topics, settings and ACLs after the corruption, save a copy of \(configuration.logDirectory), "
-          + "and run `streamsocial-broker --config FILE --metadata-is-complete` with this node's server.properties")
+      throw soleVoterRefusal(path, "is corrupt")
     }
+  }
+
+  private static func isSoleVoter(_ configuration: BrokerConfiguration, _ files: any FileSystem) -> Bool {
+    configuration.voters.map(\.id) == [configuration.nodeID] && configuration.bootstrapServers.count <= 1
+      && configuration.founderNotePath.map(files.exists) != true
+  }
+
+  private static func soleVoterRefusal(_ path: String, _ problem: String) -> ConfigurationError {
+    ConfigurationError(
+      "the metadata log in \(path) \(problem), and no other controller has a replica. " + CommittedCheckpoint.advice)
   }
 
   /// The file that a node leaves when it is removed from its cluster. Supervisors look for it, too.
