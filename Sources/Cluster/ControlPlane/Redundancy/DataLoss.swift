@@ -10,6 +10,8 @@ package struct DataLoss: WireStruct {
     case truncated
     /// Journal replay could not apply the batches.
     case journal
+    /// All replicas lost power, and the topic did not use fsync. The offsets are unknown.
+    case power
     /// A share group dropped the records without a dead-letter record.
     case dropped
     /// The records were deleted before a share group had processed them.

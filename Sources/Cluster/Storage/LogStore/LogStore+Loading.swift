@@ -100,8 +100,9 @@ extension LogStore {
           + "next=\"if no replica has them, save them with `streamsocial log recover --folder`\"")
     }
     if wasJournalDamaged {
-      // The unreadable entries may have belonged to any log.
-      let others = Set(open.keys).subtracting(suspected.map(\.name)).sorted()
+      // The unreadable entries may have belonged to any log, also to one whose `partition.metadata` was not durable.
+      let live = folders.filter { $0.state == .live && $0.partition.topic != TopicName.clusterMetadata }
+      let others = Set(live.map(\.partition)).subtracting(suspected.map(\.name)).sorted()
       suspected += others.map { DataLoss(.journal, $0, Offset.zero..<Offset.zero, at: wallClock) }
     }
     if !suspected.isEmpty { try losses.suspect(suspected) }

@@ -15,7 +15,7 @@ public struct DataLossView: Codable, Sendable, Equatable {
   public var lastOffset: Int64?
   /// How many offsets in that range are affected.
   public var count: Int64
-  /// `corrupt`, `truncated`, `journal`, `dropped`, `expired` or `unknown`.
+  /// `corrupt`, `truncated`, `journal`, `power`, `dropped`, `expired` or `unknown`.
   public var cause: String
   /// Whether a replica or the backup may still supply the records.
   public var isRepairing: Bool

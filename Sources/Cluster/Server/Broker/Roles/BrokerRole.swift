@@ -83,7 +83,7 @@ final class BrokerRole: @unchecked Sendable {
     }
     partitions.metadata.handled = { [weak self] in
       self?.recordLostMetadata()
-      self?.power?.metadataChanged(cluster)
+      if let self { self.power?.metadataChanged(self.partitions) }
       self?.handlers.metadataChanged()
       self?.openToClients()
     }

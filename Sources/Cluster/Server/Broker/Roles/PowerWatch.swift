@@ -1,4 +1,5 @@
 import JSON
+import LogStore
 import Machine
 import Metadata
 import Partitions
@@ -11,7 +12,7 @@ import Settings
 /// A broker suspects a cut if it starts after an unclean stop, and the page cache is gone: the machine has booted, or
 /// the file of this watch has to be read from the disk. If another replica has survived, the broker copies from it
 /// before it leads. So a topic is harmed only if the broker leads it without that, and the topic did not sync, lacks
-/// records, or allows unclean elections.
+/// records, or allows unclean elections. The first case goes to the loss ledger, because no file shows what is missing.
 final class PowerWatch {
   /// The content of the file.
   private struct Note: Equatable {
@@ -33,6 +34,8 @@ final class PowerWatch {
   private var note: Note
   /// The replicas that have neither caught up nor led since the cut. Nil until the metadata is known.
   private var undecided: Set<TopicIDPartition>?
+  /// The topics that did not use fsync at the cut. Known together with `undecided`.
+  private var unsyncedTopics: Set<String> = []
   private var isJournalDamaged = false
   /// Logs that lack records which they are known to have had. If they sync, the disk or the journal has failed them.
   var shortenedLogs: Set<TopicPartition> = []
@@ -88,13 +91,21 @@ final class PowerWatch {
     return report
   }
 
-  func metadataChanged(_ cluster: ClusterView) {
+  func metadataChanged(_ partitions: HostedPartitions) {
+    let cluster = partitions.data.cluster
+    let ledger = partitions.data.storage.losses
     guard let flushMessages = note.flushMessagesAtCut, cluster.knowsThisStart else { return }
     var harmed: Set<String> = []
     let open = (undecided ?? endangeredReplicas(cluster, flushMessages: flushMessages)).filter { id in
       guard let partition = cluster.partition(id), partition.replicas.contains(cluster.nodeID) else { return false }
       guard partition.leader == cluster.nodeID else { return !partition.isr.contains(cluster.nodeID) }
-      if let topic = cluster.topic(id.topic) { harmed.insert(topic.name) }
+      guard let topic = cluster.topic(id.topic)?.name else { return false }
+      harmed.insert(topic)
+      // Replay has recorded a corrupt journal, and a mirror fetches its records again.
+      if unsyncedTopics.contains(topic), !isJournalDamaged, partitions[id]?.isMirror != true {
+        let name = TopicPartition(topic, id.partition)
+        ledger.recordSoon(DataLoss(.power, name, Offset.zero..<Offset.zero, at: startedAt))
+      }
       return false
     }
     undecided = open
@@ -108,7 +119,8 @@ final class PowerWatch {
       note.harmedTopics.formUnion(harmed)
       note.cutAt = startedAt
     }
-    if open.isEmpty { note.flushMessagesAtCut = nil }
+    // The file is the only evidence until the ledger is durable.
+    if open.isEmpty, (try? ledger.flush()) != nil { note.flushMessagesAtCut = nil }
     if note != before { store() }
   }
 
@@ -126,7 +138,8 @@ final class PowerWatch {
       let own = image.setting(TopicSettings.uncleanLeaderElectionEnable, ofTopic: $0)
       return (own ?? cluster.settings.value(.uncleanLeaderElectionEnable))?.flag == true
     }
-    let topics = (PowerReport.unsyncedTopics(syncs) + unclean).compactMap { cluster.topic(named: $0) }
+    unsyncedTopics = Set(PowerReport.unsyncedTopics(syncs))
+    let topics = unsyncedTopics.union(unclean).compactMap { cluster.topic(named: $0) }
     let whole = topics.flatMap { topic in
       topic.partitions.indices.map { TopicIDPartition(topic.id, PartitionID(Int32($0))) }
     }
