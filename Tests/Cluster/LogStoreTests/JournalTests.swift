@@ -176,16 +176,34 @@ private func size(of path: String, on bench: JournalBench) throws -> Int {
   #expect(log.durableEnd == Offset(200) && log.recoveryPoint > Offset(150))
 }
 
-@Test func aTornLastRoundIsNoDamage() throws {
+/// A journal whose last round begins at byte 8192 and has three sectors.
+private func benchWithTwoRounds() throws -> JournalBench {
   let bench = try JournalBench()
   let log = try bench.makeLog()
-  for text in ["one", "two"] {
+  for text in ["one", String(repeating: "x", count: 1200)] {
     try log.add(text)
     bench.run()
   }
-  bench.disk.flipBit(of: bench.journalFiles[0], at: 2 * 4096 + 50, bit: 0)
+  return bench
+}
+
+@Test(arguments: 1..<8) func aTornLastRoundIsNoDamage(lostSectors: Int) throws {
+  let bench = try benchWithTwoRounds()
+  let file = try bench.disk.open(bench.journalFiles[0], create: false)
+  for sector in 0..<3 where lostSectors >> sector & 1 == 1 {
+    try file.write(bytes: [UInt8](repeating: 0, count: 512), at: 8192 + sector * 512)
+  }
   try bench.start()
   #expect(bench.store.isWhole && bench.foundLog()?.hasLostItsEnd == false)
+}
+
+/// The positions are in each field of the header, in the label, in the records, in the padding, and in unused space.
+@Test(arguments: [0, 8, 12, 13, 15, 16, 44, 50, 1100, 2000, 4096])
+func aFlippedBitInTheLastRoundIsNoTornWrite(position: Int) throws {
+  let bench = try benchWithTwoRounds()
+  bench.disk.flipBit(of: bench.journalFiles[0], at: 8192 + position, bit: 3)
+  try bench.start()
+  #expect(bench.store.wasJournalDamaged == (position < 2000))
 }
 
 @Test(arguments: ["first block", "first round", "file", "folder"]) func aDamagedJournalIsReported(part: String) throws {

@@ -18,6 +18,8 @@ import Records
 enum JournalFormat {
   static let blockBytes = 4096
   static let roundHeaderBytes = 24
+  /// A disk writes this many bytes atomically.
+  private static let sectorBytes = 512
   private static let magic: UInt32 = 0x314A_5353
 
   static func aligned(_ bytes: Int) -> Int { (bytes + blockBytes - 1) / blockBytes * blockBytes }
@@ -101,6 +103,30 @@ enum JournalFormat {
       entries.append(entry)
     }
     return (sequence, entries, aligned(body.endIndex))
+  }
+
+  /// Whether the bytes at this position, which are no valid round, cannot be the result of a torn write.
+  ///
+  /// Rounds overwrite zeros or extend the file, so a torn one has a sector of zeros, or passes the end of the file. A
+  /// corrupt round whose records contain a whole sector of zeros looks the same.
+  static func isCorruptRound(at position: Int, of file: [UInt8], salt: UInt64) -> Bool {
+    var reader = Reader(rest: file.dropFirst(position))
+    guard let storedSalt = reader.number(UInt64.self), let stored = reader.number(UInt32.self),
+      let length = reader.number(UInt32.self), reader.number(UInt64.self) != nil
+    else { return false }
+    // A flipped bit in unused space harms nothing.
+    guard storedSalt == salt else { return file[position...].prefix(sectorBytes).count { $0 != 0 } > 8 }
+    let start = position + roundHeaderBytes
+    let end = start + Int(length)
+    let isWritten = { (sector: Int) in file[sector...].prefix(sectorBytes).contains { $0 != 0 } }
+    if end <= file.count, stride(from: position, to: end, by: sectorBytes).allSatisfy(isWritten) { return true }
+
+    // If only the length is corrupt, the checksum matches the length of the entries.
+    guard let entriesEnd = salvage(at: position, of: file).last?.batches.endIndex else { return false }
+    var covered: [UInt8] = []
+    covered.append(number: UInt32(entriesEnd - start))
+    covered += file[position + 16..<entriesEnd]
+    return covered.withUnsafeBytes { CRC32C.checksum($0) } == stored
   }
 
   /// The entries that can still be parsed if a corrupt round begins at this position. Nothing about them is verified.

@@ -68,6 +68,9 @@ package struct JournalReplay {
       expected = round.end
       position = round.end
     }
+    if JournalFormat.isCorruptRound(at: expected, of: file, salt: salt) {
+      damage = "the last round, at byte \(expected) of \(path), is corrupt"
+    }
   }
 
   private mutating func add(_ entry: JournalEntry) {
