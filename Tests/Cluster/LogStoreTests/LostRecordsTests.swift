@@ -1,6 +1,7 @@
 import CommitLog
 import Metadata
 import Primitives
+import Records
 import SimulatedMachine
 import Testing
 
@@ -156,4 +157,37 @@ extension LogStore {
     let effects = try step(&repair, .assigned(registration, node: BrokerID(1)), of: log, name)
     return effects.contains { if case .restart = $0 { true } else { false } }
   }
+}
+
+/// The recovery point knows the log's end after a clean shutdown, and the journal after a crash.
+@Test(arguments: [false, true], 1..<8) func aRaisedBaseOffsetOfTheLastBatchIsCorrected(isClean: Bool, byte: Int) throws {
+  let bench = try JournalBench()
+  try bench.makeLog().add("one", "two", "six")
+  if isClean { bench.stop() } else { bench.run() }
+  let path = "logs/posts-0/00000000000000000000.log"
+  let before = try bench.disk.contents(of: path)
+  bench.disk.flipBit(of: path, at: before.count / 3 * 2 + byte, bit: 0)
+  try bench.start()
+  #expect(bench.foundLog()?.logEndOffset == Offset(3))
+  #expect(try bench.disk.contents(of: path) == before)
+}
+
+@Test(arguments: [false, true]) func aCompactionGapBeforeTheLastBatchStays(isClean: Bool) throws {
+  let bench = try JournalBench()
+  let log = try bench.makeLog()
+  try log.add("one")
+  var builder = RecordBatchBuilder(baseOffset: Offset(257), leaderEpoch: .zero)
+  builder.append(key: nil, value: [1], timestamp: 0)
+  _ = try builder.build().withUnsafeBytes { try log.appendAsFollower($0, now: 0) }
+  if isClean { bench.stop() }
+  try bench.start()
+  #expect(bench.foundLog()?.logEndOffset == Offset(258))
+}
+
+@Test func aBatchBeyondTheEndOfAnOpenLogIsCorrupt() throws {
+  let bench = try JournalBench()
+  let log = try bench.makeLog()
+  try log.add("one")
+  bench.disk.flipBit(of: "logs/posts-0/00000000000000000000.log", at: 6, bit: 0)
+  #expect(log.nextCheck(after: nil, maxBytes: 1000)?.perform().isDamaged == true)
 }

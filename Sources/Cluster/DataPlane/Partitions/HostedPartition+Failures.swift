@@ -103,7 +103,7 @@ extension HostedPartition {
   /// that were written a moment ago are not checked.
   func sendable(_ bytes: UnsafeRawBufferPointer, of slice: LogSlice, to reader: DamagedLog.Finder) -> Int {
     guard slice.baseOffset < log.freshFrom(at: data.wallClock) else { return bytes.count }
-    let sound = LogSlice.soundBytes(bytes)
+    let sound = LogSlice.soundBytes(bytes, below: log.logEndOffset)
     if flaw("a single replica serves corrupt batches"), !hasOtherReplicas { return bytes.count }
     guard sound < bytes.count else { return bytes.count }
     // If the disk failed only for a moment, the client's next attempt gets the rest.

@@ -91,6 +91,10 @@ package struct JournalReplay {
     }
   }
 
+  package func hasBatch(endingAt end: Offset, of name: TopicPartition, topic: TopicID) -> Bool {
+    partitions[name].map { $0.topic == topic && $0.hasBatch(endingAt: end) } ?? false
+  }
+
   /// Adds the batches that a log lacks. It has just been opened.
   package mutating func restore(_ log: PartitionLog, name: TopicPartition, topic: TopicID, now: Int64) throws(LogError)
   {

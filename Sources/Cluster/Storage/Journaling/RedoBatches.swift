@@ -26,6 +26,8 @@ struct RedoBatches {
   /// Whether the log had no other records.
   var isWholeLog: Bool { batches.first?.after.offset == .zero }
 
+  func hasBatch(endingAt end: Offset) -> Bool { batches.reversed().contains { $0.offsets.upperBound == end } }
+
   mutating func add(_ entry: JournalEntry) {
     if entry.isTruncation {
       while let last = batches.last, last.offsets.upperBound > entry.place.offset { batches.removeLast() }

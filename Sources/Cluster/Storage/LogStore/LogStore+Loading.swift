@@ -139,13 +139,27 @@ extension LogStore {
   private func openLog(
     _ name: TopicPartition, topic: TopicID, _ replay: inout JournalReplay, isIntact: Bool, isListed: Bool
   ) throws(LogError) -> PartitionLog {
-    let opened = try PartitionLog.open(
-      directory: directory.folder(of: name), config: LogConfig(), fileSystem: files,
-      recoveryPoint: checkpoints.offsets(in: .recoveryPoint)[name] ?? .zero,
-      logStartOffset: checkpoints.offsets(in: .logStart)[name],
-      wasCleanShutdown: wasCleanShutdown,
-      recovery: LogRecovery(keepsGaps: true, repairs: true, isIntact: isIntact, isListed: isListed),
-      now: wallClock)
+    let recoveryPoint = checkpoints.offsets(in: .recoveryPoint)[name] ?? .zero
+    func recover(wasCleanShutdown: Bool) throws(LogError) -> PartitionLog {
+      try PartitionLog.open(
+        directory: directory.folder(of: name), config: LogConfig(), fileSystem: files, recoveryPoint: recoveryPoint,
+        logStartOffset: checkpoints.offsets(in: .logStart)[name], wasCleanShutdown: wasCleanShutdown,
+        recovery: LogRecovery(keepsGaps: true, repairs: true, isIntact: isIntact, isListed: isListed), now: wallClock)
+    }
+    var opened = try recover(wasCleanShutdown: wasCleanShutdown)
+    let corrected = try opened.correctLastBaseOffset { end in
+      end == recoveryPoint || end == checkpoints.highWatermarksAtStart[name]
+        || replay.hasBatch(endingAt: end, of: name, topic: topic)
+    }
+    if let corrected {
+      log.warn("last batch had a corrupt base offset, which is corrected", "partition=\(name) offset=\(corrected)")
+      let hasLostItsEnd = opened.hasLostItsEnd
+      try opened.close(clean: false)
+      opened = try recover(wasCleanShutdown: false)
+      opened.hasLostItsEnd = opened.hasLostItsEnd || hasLostItsEnd
+      // If there is another replica, its batch is preferred.
+      opened.doubtfulFrom = min(opened.doubtfulFrom ?? corrected, corrected)
+    }
     opened.openFiles = openFiles
     try directory.syncIfCopied(opened, wasCleanShutdown: wasCleanShutdown)
     try replay.restore(opened, name: name, topic: topic, now: wallClock)

@@ -25,6 +25,7 @@ public struct LogCheck: @unchecked Sendable {
   let size: Int
   /// The base offset of the next segment. Nil for the last one.
   let limit: Offset?
+  let logEndOffset: Offset
   /// Whether all offsets must exist.
   let isContiguous: Bool
   let path: String
@@ -52,7 +53,7 @@ public struct LogCheck: @unchecked Sendable {
     do throws(LogError) {
       while place.position < end || count < least, place.position < size {
         guard let header = try reader.header(at: place.position, end: size), header.lastOffsetDelta >= 0,
-          header.baseOffset >= place.next, limit.map({ header.lastOffset < $0 }) ?? true,
+          header.baseOffset >= place.next, header.lastOffset < limit ?? logEndOffset,
           try reader.hasValidChecksum(header, at: place.position)
         else { return (before, true) }
         before = place
@@ -92,7 +93,7 @@ extension PartitionLog {
     let from = place ?? LogCheck.Place(segment: segment, next: segment.baseOffset)
     return LogCheck(
       from: from, end: min(segment.size, from.position + maxBytes), size: segment.size, limit: limit,
-      isContiguous: !config.compacts, path: segment.file.path, fileSystem: fileSystem)
+      logEndOffset: logEndOffset, isContiguous: !config.compacts, path: segment.file.path, fileSystem: fileSystem)
   }
 
   /// Records the damage that a check has found. Returns false if there is none, because the log was truncated or
@@ -141,7 +142,10 @@ extension PartitionLog {
 
 extension LogSlice {
   /// How many of the bytes are complete batches with valid checksums. If two batches overlap, neither counts.
-  public static func soundBytes(_ bytes: UnsafeRawBufferPointer) -> Int {
+  public static func soundBytes(_ bytes: UnsafeRawBufferPointer) -> Int { soundBytes(bytes, below: Offset(.max)) }
+
+  /// The same, but a batch that passes `end` has a corrupt base offset.
+  package static func soundBytes(_ bytes: UnsafeRawBufferPointer, below end: Offset) -> Int {
     var batches = RecordBatchSequence(bytes)
     var before = 0
     var sound = 0
@@ -150,6 +154,7 @@ extension LogSlice {
       while let (header, batch) = try batches.next() {
         try RecordBatch.verifyChecksum(batch, header: header)
         guard header.baseOffset >= next else { return before }
+        guard header.nextOffset <= end else { return sound }
         (before, sound, next) = (sound, batches.position, header.nextOffset)
       }
     } catch {}
