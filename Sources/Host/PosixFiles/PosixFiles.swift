@@ -15,6 +15,8 @@ public final class PosixFileSystem: FileSystem, Sendable {
   public var isShortOfFiles: Bool { SpareDescriptors.areInUse }
 
   public func open(_ path: String, create: Bool) throws(FileError) -> any StoredFile {
+    let start = create ? PendingDiskCalls.begin() : nil
+    defer { start.map(PendingDiskCalls.end) }
     let descriptor = try PosixCall.open(path, O_RDWR | O_CLOEXEC | (create ? O_CREAT : 0))
     return PosixFile(descriptor: descriptor, path: path, syncs: survivesPowerLoss)
   }
@@ -150,6 +152,8 @@ public final class PosixFileSystem: FileSystem, Sendable {
     guard survivesPowerLoss else { return }
     let descriptor = try PosixCall.open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     defer { SpareDescriptors.take(descriptor) }
+    let start = PendingDiskCalls.begin()
+    defer { PendingDiskCalls.end(start) }
     guard fsync(descriptor) == 0 else { throw PosixCall.error("fsync", path) }
   }
 
@@ -282,6 +286,8 @@ final class PosixFile: StoredFile {
 
   func sync() throws(FileError) {
     guard syncs else { return }
+    let start = PendingDiskCalls.begin()
+    defer { PendingDiskCalls.end(start) }
     // Never sync again after a failure: the kernel has marked the lost pages as clean, so the next call would succeed.
     #if canImport(Glibc)
       let status = fdatasync(number)

@@ -84,6 +84,12 @@ package struct ClusterReport: WireStruct {
     package var freeBytes: Int64 = 0
     private var laterFields = UnknownTags()
 
+    /// Whether the broker has asked to be fenced because its disk does not respond.
+    package var isDiskHung: Bool {
+      get { laterFields.fields.contains { $0.tag == 0 } }
+      set { laterFields.fields = (newValue ? [.init(tag: 0, bytes: [])] : []) + laterFields.fields.filter { $0.tag != 0 } }
+    }
+
     package init() {}
 
     package mutating func code(_ c: inout Coder) throws(DecodeError) {

@@ -1,4 +1,5 @@
 import Testing
+import Wire
 
 @testable import Monitor
 
@@ -241,6 +242,27 @@ import Testing
     cluster.alive = [1, 3]
     let again = second()
     #expect(reason("broker-down", again)?.since == again.at)
+  }
+
+  @Test(arguments: [false, true]) mutating func aHungDiskIsNamedAndNoStartIsSuggested(controllerKnows: Bool) {
+    _ = second()
+    cluster.alive = [1, 3]
+    var node = ClusterReport.Node()
+    node.id = 2
+    node.isDiskHung = controllerKnows
+    var metrics = ClusterObservation.BrokerMetrics(broker: 2, url: "")
+    metrics.diskWaitSeconds = controllerKnows ? nil : 6
+    let model = second {
+      $0.answers = $0.answers.map { .init(broker: $0.broker, answered: $0.answered) }
+      $0.processes = [.init(broker: 2, processID: 7, state: "running", metricsURL: nil)]
+      $0.metrics = [metrics]
+      $0.report = ClusterReport()
+      $0.report?.nodes = [node]
+    }
+    #expect(reason("disk-hung", model)?.text == "the disk does not respond on broker 2")
+    #expect(!model.nextCommands.contains { $0.command.contains("start 2") })
+    cluster.heal()
+    #expect(second().verdict.reasons.isEmpty)
   }
 
   @Test mutating func commandsFitWhatCanBeDone() {

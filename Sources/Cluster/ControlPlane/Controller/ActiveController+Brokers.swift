@@ -44,6 +44,7 @@ extension ActiveController {
     if old == nil { records += welcome(id, isBroker: true, at: now) }
     if old != registration { append(records, at: now, into: &effects) }
     sessions[id] = BrokerSession(lastContact: now)
+    hungDisks.remove(id)
     response.brokerEpoch = epoch.rawValue
     return response
   }
@@ -148,6 +149,7 @@ extension ActiveController {
     session.lastContact = now
     session.metadataOffset = Offset(request.currentMetadataOffset)
     sessions[id] = session
+    if !request.wantFence { hungDisks.remove(id) }
     response.isCaughtUp = request.currentMetadataOffset >= broker.epoch.rawValue
     let before = nextOffset
     var change = BrokerRegistrationChangeRecord()
@@ -162,6 +164,7 @@ extension ActiveController {
         if !isLeaving(id) { takeOut(id, after: first, at: now, into: &effects) }
       }
     } else if request.wantFence {
+      if !broker.fenced { hungDisks.insert(id) }
       fence(id, at: now, into: &effects)
     } else if response.isCaughtUp, !broker.isActive, !isLeaving(id) {
       // The broker was marked as shutting down, but continues to run normally. So remove the mark.

@@ -42,6 +42,8 @@ public struct ActiveController: Sendable {
   var nextOffset: Offset
   var committed: Offset
   var sessions: [BrokerID: BrokerSession] = [:]
+  /// The brokers that have asked to be fenced while they ran. This outlives a session, which a hung disk may end too.
+  var hungDisks: Set<BrokerID> = []
   /// In ascending order of `after`.
   var pending: [Pending] = []
   var held = HeldResponses()

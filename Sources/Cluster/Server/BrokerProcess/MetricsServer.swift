@@ -95,7 +95,9 @@ final class MetricsServer: @unchecked Sendable {
     scrapes = []
     isCollecting = !all.isEmpty
     guard isCollecting else { return }
-    ask(figures: true, limit: Self.patience) { [weak self] answers in
+    // A hung disk may block the loops, and the scraper must learn of it before its own timeout.
+    let limit = PendingDiskCalls.longestWait > .seconds(3) ? .milliseconds(200) : Self.patience
+    ask(figures: true, limit: limit) { [weak self] answers in
       for done in all { self?.loop.nextTurn("metrics page") { done(answers) } }
       self?.collect()
     }
@@ -151,6 +153,7 @@ final class MetricsServer: @unchecked Sendable {
       facts.control = answers.control
       facts.data = answers.data
       facts.process = .now()
+      facts.diskWaitSeconds = PendingDiskCalls.longestWait / .seconds(1)
       facts.disk = PosixFileSystem().space(at: self.configuration.logDirectory)
       let page = MetricsPage.render(facts, only: names.isEmpty ? nil : names)
       responder.respond(HTTPResponse(headers: [("Content-Type", PrometheusWriter.contentType)], body: page))

@@ -6,12 +6,18 @@ extension AlertRule {
     brokers(context) { broker in
       guard broker.state == .failed else { return broker.state == .unknown ? .unknown() : .well() }
       let load = broker.leaders > 0 ? ", leader of \(Phrase.count(broker.leaders, "partition"))" : ""
-      let action =
-        broker.transition == BrokerMemory.paused
-        ? "let it continue: `\(context.commands.here("resume \(broker.id)"))`"
-        : "\(context.commands.log(of: broker.id)) says why it stopped; \(context.commands.starting(broker.id))"
+      let action = remedy(forFailed: broker, context.commands)
       return .bad(
         nil, "broker \(broker.id)\(place(broker))\(load): \(broker.transition)\(lasting(broker, context))", action)
+    }
+  }
+
+  private static func remedy(forFailed broker: BrokerView, _ commands: LocalCommands) -> String {
+    switch broker.transition {
+    case BrokerMemory.paused: "let it continue: `\(commands.here("resume \(broker.id)"))`"
+    case BrokerMemory.diskHung: "check the device and the kernel log; the broker rejoins when its disk responds"
+    case _ where broker.processID != nil: "its process runs; check its disk, and read \(commands.log(of: broker.id))"
+    default: "\(commands.log(of: broker.id)) says why it stopped; \(commands.starting(broker.id))"
     }
   }
 

@@ -13,6 +13,7 @@ struct MetricsScrape: Sendable {
     "process_open_fds", "kafka_log_log_size", "streamsocial_log_directory_free_bytes",
     "kafka_log_logmanager_offlinelogdirectorycount", "kafka_server_kafkaserver_brokerstate",
     "streamsocial_certificate_expiry_timestamp_seconds", "streamsocial_awaited_sync_seconds",
+    "streamsocial_disk_wait_seconds",
   ]
 
   let broker: Int32
@@ -83,6 +84,7 @@ struct MetricsScrape: Sendable {
       .first { $0["request"] == "Produce" && $0["quantile"] == "0.99" }?.value.ifFinite
     let syncs = page.samples(named: "streamsocial_awaited_sync_seconds").first { $0["quantile"] == "0.50" }
     metrics.syncMilliseconds = syncs.map { $0.value.isFinite ? $0.value * 1000 : 0 }
+    metrics.diskWaitSeconds = total("streamsocial_disk_wait_seconds")
     metrics.residentBytes = total("process_resident_memory_bytes")
     metrics.cpuSecondsTotal = total("process_cpu_seconds_total")
     metrics.openFiles = total("process_open_fds")

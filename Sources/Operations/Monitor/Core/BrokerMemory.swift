@@ -26,6 +26,7 @@ struct BrokerMemory: Sendable {
     var metadataIsFresh: Bool
     /// The monitor got no processor time in this round, so silence proves nothing.
     var monitorWasStarved = false
+    var isDiskHung = false
     /// Why it cannot log in to other nodes.
     var loginTrouble: String?
   }
@@ -38,6 +39,7 @@ struct BrokerMemory: Sendable {
   static let farewell: Int64 = 15_000
   /// The transition of a broker with a paused process.
   static let paused = "its process is paused"
+  static let diskHung = "its disk does not respond"
   /// The beginning of the transition of a broker that other nodes refuse.
   private static let lockedOut = "runs, but cannot log in to"
 
@@ -113,6 +115,7 @@ struct BrokerMemory: Sendable {
 
   private func next(_ facts: Facts, at: Int64) -> (BrokerView.State, String)? {
     guard let answer = facts.answer else { return nil }
+    if facts.isDiskHung { return (.failed, Self.diskHung) }
     // It died and restarted within one round. Show this, although the next round may find it healthy.
     if answer.answered, answer.wasCutOff, isAlive {
       return hasJustLeft(facts, at: at)
@@ -175,6 +178,7 @@ struct BrokerMemory: Sendable {
   private mutating func move(to state: BrokerView.State, because reason: String, at: Int64) {
     // A round may find a broker silent just before the supervisor reports its pause.
     if reason == Self.paused { view.transition = reason }
+    if reason == Self.diskHung || view.transition == Self.diskHung { view.transition = reason }
     if reason.hasPrefix(Self.lockedOut) { view.transition = reason }
     guard state != view.state else { return }
     view.wasSeenToBegin = view.state != .unknown

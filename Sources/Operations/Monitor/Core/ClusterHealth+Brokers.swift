@@ -53,6 +53,7 @@ extension ClusterHealth {
         leaderless: count.leaderless,
         isElecting: isElecting && voters.contains(id), metadataIsFresh: fresh,
         monitorWasStarved: observation.wasStarved, loginTrouble: observation.loginTroubles[id])
+      facts.isDiskHung = observation.isDiskHung(of: id)
       // It is only in replica lists, so its address is unknown and it is not part of the cluster.
       if facts.answer == nil, fresh, !facts.isMember {
         facts.answer = .init(broker: id, answered: false, reason: "not part of the cluster", wasRefused: true)
@@ -145,6 +146,7 @@ extension ClusterHealth {
     for broker in missing {
       // Commands can only start processes on this machine.
       guard let process = observation.processes?.first(where: { $0.broker == broker.id }) else { continue }
+      if process.state == "running" { continue }
       commands.append(
         process.state == "paused"
           ? .init(command: self.commands.here("resume \(broker.id)"), reason: "lets broker \(broker.id) continue")

@@ -91,6 +91,7 @@ public struct ClusterObservation: Sendable, Equatable {
     public var openFiles: Double?
     public var diskUsedBytes: Double?
     public var diskFreeBytes: Double?
+    var diskWaitSeconds: Double?
     public var offlineLogDirectories: Double?
     /// Kafka's number of its state: 1 and 2 until the controller accepts it, then 3, and 6 and 7 while it shuts down.
     public var brokerState: Double?
@@ -188,6 +189,17 @@ public struct ClusterObservation: Sendable, Equatable {
   public var failures: [String] = []
   /// The monitor got no processor time during the round, so silence proves nothing.
   public var wasStarved = false
+
+  /// Whether the controller or the broker's own metrics say that its disk hangs. The fsync of a large segment may be slow,
+  /// so the limit is higher for a broker that still serves.
+  func isDiskHung(of broker: Int32) -> Bool {
+    let answer = answers.first { $0.broker == broker }
+    if let answer, isGone(answer) { return false }
+    let serves = answer?.answered == true && metadata?.address(of: broker) != nil
+    if !serves, report?.nodes.contains(where: { $0.id == broker && $0.isDiskHung }) == true { return true }
+    let wait = metrics.first { $0.broker == broker }?.diskWaitSeconds ?? 0
+    return wait >= (serves ? 30 : 5)
+  }
 
   /// Whether the broker is certainly down: it refuses connections, or its process is paused or has ended.
   func isGone(_ answer: Answer) -> Bool {

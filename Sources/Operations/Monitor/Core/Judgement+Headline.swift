@@ -1,9 +1,9 @@
 /// The headline of the page: what happened, what it means for writes, and what the next failure would do.
 extension Judgement {
   static func headline(_ word: Verdict.Word, _ findings: [Finding], _ facts: Facts) -> String {
-    // A full disk explains everything else that is wrong.
-    if let full = findings.first(where: { $0.code == "disk-full" }) {
-      return [sentence(full.text), facts.platform.first?.headline].compactMap(\.self).joined(separator: " ")
+    // A full or hung disk explains everything else that is wrong.
+    if let disk = findings.first(where: { $0.code == "disk-full" || $0.code == "disk-hung" }) {
+      return [sentence(disk.text), facts.platform.first?.headline].compactMap(\.self).joined(separator: " ")
     }
     guard let worst = facts.platform.first else { return clusterHeadline(word, findings, facts) }
     // "Writes continue" would contradict a gateway that stores nothing.

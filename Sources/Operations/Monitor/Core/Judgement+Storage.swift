@@ -1,8 +1,8 @@
 import Redundancy
 
-/// Findings about full disks and data loss. They lead the verdict, because most other findings follow from them.
+/// Findings about full or hung disks and data loss. They lead the verdict, because most other findings follow from them.
 extension Judgement {
-  static let storageCodes = ["disk-full", "data-loss", "data-corrupt"]
+  static let storageCodes = ["disk-full", "disk-hung", "data-loss", "data-corrupt"]
 
   static func storage(_ facts: Facts) -> [Finding] {
     // Share groups have alerts of their own.
@@ -10,11 +10,15 @@ extension Judgement {
     let lost = places(losses.filter { !$0.isRepairing })
     let corrupt = places(losses.filter(\.isRepairing))
     let full = facts.brokers.map(\.view).filter { hasFullDisk($0, facts) }.map(\.id)
+    let hung = facts.brokers.map(\.view).filter { $0.transition == BrokerMemory.diskHung }.map(\.id)
     var found: [Finding] = []
     func add(_ code: String, _ text: String) {
       found.append(Finding(code: code, subject: "", severity: .critical, text: text, word: .degraded))
     }
     if !full.isEmpty { add("disk-full", "the disk is full on broker\(full.count == 1 ? "" : "s") \(Phrase.ids(full))") }
+    if !hung.isEmpty {
+      add("disk-hung", "the disk does not respond on broker\(hung.count == 1 ? "" : "s") \(Phrase.ids(hung))")
+    }
     if !lost.isEmpty { add("data-loss", "records are lost (\(lost))") }
     if !corrupt.isEmpty { add("data-corrupt", "damaged records await repair (\(corrupt))") }
     return found

@@ -148,6 +148,7 @@ struct Judgement {
       func says(_ now: String, _ lasting: String) -> String { isKnown ? "\(lasting) \(since)" : now }
       switch view.state {
       case .running: return nil
+      case .failed where view.transition == BrokerMemory.diskHung: return nil
       case .failed:
         let what =
           view.transition == BrokerMemory.paused

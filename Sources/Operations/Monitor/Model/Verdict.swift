@@ -30,7 +30,7 @@ public struct Verdict: Codable, Sendable, Equatable {
     /// `under-min-isr`, `at-min-isr`, `under-replicated`, `canary-failing`, `canary-slow`, `unreachable`,
     /// `stale-metrics`, `disk-space`, `log-directory-offline`, `group-stalled`, `broker-address`,
     /// `controller-down`, `replication-factor`, `long-transaction`, `too-few-replicas`, `lost-replica`, `mirror`,
-    /// `bucket`, `power-cut`, `quorum-denied`, `disk-full`, `data-loss`, `data-corrupt`,
+    /// `bucket`, `power-cut`, `quorum-denied`, `disk-full`, `disk-hung`, `data-loss`, `data-corrupt`,
     /// and those of `PlatformProblem.Kind`.
     public var code: String
     public var severity: Severity

@@ -31,6 +31,8 @@ public struct StatusReport: Sendable {
     for member in metadata?.brokers ?? [] { add(member.id, "running", at: member.address) }
     let answering = Set(model.brokers.filter { $0.state == .recovering }.map(\.id))
     for id in metadata?.replicaHolders ?? [] { add(id, answering.contains(id) ? "starting" : "stopped", at: nil) }
+    let hung = model.brokers.filter { $0.transition == BrokerMemory.diskHung }.map(\.id)
+    for index in brokers.indices where hung.contains(brokers[index].broker) { brokers[index].state = "hung" }
     self.brokers = brokers.sorted { $0.broker < $1.broker }
   }
 

@@ -10,6 +10,9 @@ extension ActiveController {
   func report(at now: Instant) -> ClusterReport {
     var report = ClusterReport()
     report.nodes = reportedNodes()
+    for (index, node) in report.nodes.enumerated() where hungDisks.contains(BrokerID(node.id)) {
+      report.nodes[index].isDiskHung = true
+    }
     report.hasFixedVoters = image.level(of: .quorum) == 0
     report.losses = image.losses
     report.defaults = reportedDefaults()

@@ -24,6 +24,7 @@ package struct MetricsPage {
     package var data: DataSnapshot?
     package var process = ProcessFigures()
     package var disk: DiskSpace?
+    package var diskWaitSeconds = 0.0
 
     package init() {}
   }
@@ -190,6 +191,9 @@ package struct MetricsPage {
       disk + "read_bytes", process.diskReadBytes,
       "Bytes that the process has read from disk (not from the page cache).")
     gauge(disk + "write_bytes", process.diskWriteBytes, "Bytes that the process has written to disk.")
+    gauge(
+      "streamsocial_disk_wait_seconds", facts.diskWaitSeconds,
+      "The age of the oldest fsync or file creation that has not returned.")
     let directory = PrometheusLabels("log_directory", facts.logDirectory)
     func size(_ name: String, _ bytes: Int64, _ help: String, _ page: inout PrometheusWriter) {
       page.metric("streamsocial_log_directory_\(name)_bytes", .gauge, help)
