@@ -49,6 +49,7 @@ class Trial:
         self.chance = chance
         self.disk = Disk(folder)
         self.cluster = cluster = Cluster(self.disk.place / "cluster", port=port)
+        cluster.tolerates_loss = not syncs
         self.activities: list[Activity] = [
             Records("spread", cluster, partitions=100, per_second=500),
             Records("trimmed", cluster, partitions=3, per_second=200, trims=True),

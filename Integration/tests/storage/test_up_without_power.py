@@ -78,6 +78,7 @@ def test_status_tells_of_a_cut_that_hit_topics_without_syncs(disk: CuttableDisk)
         assert cluster.status()["power_cut"] is None
 
         # The settings before the cut count.
+        cluster.tolerates_loss = True
         disk.cut_power(cluster.family)
         cluster.properties.append(SYNCS)
         cluster.up()
@@ -87,6 +88,7 @@ def test_status_tells_of_a_cut_that_hit_topics_without_syncs(disk: CuttableDisk)
         cluster.down()
         cluster.up()
         assert cluster.status()["power_cut"] is None
+        assert {(loss["topic"], loss["cause"]) for loss in cluster.status()["data_loss"]} == {("risky", "power")}
 
 
 @pytest.mark.parametrize("part", ["cluster", "partition"])
@@ -108,7 +110,7 @@ def test_a_copy_that_was_never_fsynced_outlives_a_cut(disk: CuttableDisk, part: 
         assert (records.count("before"), records.count("after")) == (20, 20)
 
 
-@pytest.mark.parametrize("harm", ["lost", "shortened"])
+@pytest.mark.parametrize("harm", ["lost", "shortened", "flipped"])
 def test_a_harmed_journal_is_reported_after_a_cut(disk: CuttableDisk, harm: str) -> None:
     with Cluster(disk.place / "cluster", brokers=1, sync=True) as cluster:
         cluster.create_topic("posts", partitions=1, replication_factor=1)
@@ -118,13 +120,36 @@ def test_a_harmed_journal_is_reported_after_a_cut(disk: CuttableDisk, harm: str)
             until(lambda: marks.exists() and "posts 0 1" in marks.read_text(), 60, "the high watermark is stored")
             ok("sync", marks, marks.parent)
         disk.cut_power(cluster.family)
+        cluster.tolerates_loss = True
         for file in cluster.log_directory(1).glob("journal*/*"):
             if harm == "lost":
                 file.unlink()
+            elif harm == "flipped":
+                file.write_bytes(file.read_bytes().replace(b"hello", b"jello"))
             else:
                 os.truncate(file, 4096)
         cluster.up()
         assert "posts" in cluster.status()["power_cut"]["topics"]
+        assert "posts" in [loss["topic"] for loss in cluster.status()["data_loss"]]
+
+
+def test_status_names_a_hung_disk(disk: CuttableDisk, scratch: pathlib.Path) -> None:
+    def diagnosis() -> str | None:
+        text = run(PROGRAM, "status", "--data-dir", cluster.directory).text
+        return text if "the disk does not respond on broker 2" in text else None
+
+    cluster = Cluster(scratch / "hung")
+    (disk.place / "data").mkdir()
+    (cluster.directory / "broker-2").mkdir(parents=True)
+    cluster.log_directory(2).symlink_to(disk.place / "data")
+    with cluster:
+        cluster.create_topic("posts")
+        ok("fsfreeze", "--freeze", disk.place)
+        try:
+            assert "start 2" not in until(diagnosis, 60, "status names the disk", every=1)
+        finally:
+            ok("fsfreeze", "--unfreeze", disk.place)
+        cluster.wait_until_healthy()
 
 
 def test_a_cut_of_one_machine_is_not_reported_if_the_others_have_the_records(
