@@ -70,7 +70,7 @@ extension BucketTool {
   /// Appends the batches from the log's end up to `end`, after checking their objects.
   ///
   /// - Parameter visit: gets each piece's batches and index.
-  func run(
+  func download(
     _ manifest: Manifest, upTo end: Offset, into log: PartitionLog,
     visit: (UnsafeRawBufferPointer, PieceIndex) -> Void = { _, _ in }
   ) throws {

@@ -53,7 +53,7 @@ extension Operator {
     stop(storm.present)
     cluster.nodesWithoutBucket = []
     for index in storm.clients.brokers {
-      try Node.undoDownload(cluster.configuration(index), cluster.hosts[index].disk)
+      try Download.undoDownload(cluster.configuration(index), cluster.hosts[index].disk)
     }
     try start(storm.present)
   }

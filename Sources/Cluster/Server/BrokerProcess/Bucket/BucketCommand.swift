@@ -203,7 +203,7 @@ package struct BucketCommand {
 
   private func undoDownload(_ nodes: [BrokerConfiguration]) throws {
     for node in nodes {
-      try Node.undoDownload(node, PosixFileSystem())
+      try Download.undoDownload(node, PosixFileSystem())
       show(["node": node.nodeID.rawValue.json], "The old records of tiered topics leave node \(node.nodeID) again.")
     }
   }
