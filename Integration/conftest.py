@@ -12,8 +12,8 @@ import tempfile
 import pytest
 
 from support.cluster import Cluster
-from support.disks import SmallDisk
-from support.kafka_tools import KafkaTools
+from support.faults.disks import SmallDisk
+from support.services.kafka_tools import KafkaTools
 from support.paths import PROGRAM, ROOT
 from support.ports import Ports
 from support.processes import Family

@@ -10,10 +10,10 @@ import subprocess
 import sys
 import types
 
-from support.meter import OtherWork, describe_machine
+from support.measurement.meter import OtherWork, describe_machine
 from support.paths import IS_SHIPPED, PROGRAM, ROOT
 from support.processes import Family
-from support.report import LIMIT_MISSED, Failure, Report
+from support.measurement.report import LIMIT_MISSED, Failure, Report
 
 from . import BENCHMARKS, check, pages, reports, validity
 from .options import Pace, between

@@ -11,13 +11,13 @@ import time
 import urllib.parse
 from collections.abc import Iterator
 
-from support.gateway import GatewayClient
-from support.load import background, crowd
-from support.meter import Meter, seconds_with_children
+from support.platform.gateway import GatewayClient
+from support.measurement.load import background, crowd
+from support.measurement.meter import Meter, seconds_with_children
 from support.paths import PLATFORM, RELEASE
 from support.ports import free_port
-from support.postgres import Postgres, address
-from support.report import Failure, Report
+from support.services.postgres import Postgres, address
+from support.measurement.report import Failure, Report
 from support.waiting import until
 
 from .engines import running

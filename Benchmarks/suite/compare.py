@@ -19,10 +19,10 @@ import statistics
 import subprocess
 import time
 
-from support.load import Generator
-from support.meter import OtherWork, describe_machine
+from support.measurement.load import Generator
+from support.measurement.meter import OtherWork, describe_machine
 from support.paths import RELEASE
-from support.report import Failure, Report, TimedOut
+from support.measurement.report import Failure, Report, TimedOut
 
 from . import floor, jit
 from .clients.flood import java_producer

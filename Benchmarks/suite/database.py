@@ -13,11 +13,11 @@ import time
 import urllib.parse
 from collections.abc import Iterator
 
-from support.load import crowd
-from support.meter import seconds_with_children
+from support.measurement.load import crowd
+from support.measurement.meter import seconds_with_children
 from support.ports import free_port
-from support.postgres import Machine, Postgres, address
-from support.report import Report
+from support.services.postgres import Machine, Postgres, address
+from support.measurement.report import Report
 from support.waiting import until
 
 from .engines import running

@@ -12,7 +12,7 @@ from typing import Any
 
 from support.cluster import Cluster
 from support.paths import RELEASE
-from support.report import Failure
+from support.measurement.report import Failure
 
 ENGINES = ("streamsocial", "kafka")
 PARTITIONS = 7

@@ -14,9 +14,9 @@ import time
 from collections.abc import Iterable, Iterator
 
 from support.cluster import Cluster
-from support.gateway import GatewayClient
+from support.platform.gateway import GatewayClient
 from support.paths import PLATFORM
-from support.report import Failure, Report
+from support.measurement.report import Failure, Report
 from support.waiting import until
 
 from .engines import operate, running

@@ -8,9 +8,9 @@ event is lost, duplicated or reordered. Otherwise the exit code is 1. The broker
 """
 import json
 
-from support.load import Demo
+from support.measurement.load import Demo
 from support.ports import Ports
-from support.report import LIMIT_MISSED
+from support.measurement.report import LIMIT_MISSED
 
 from .engines import stating_syncs, temporary_folder
 from .options import announce, between

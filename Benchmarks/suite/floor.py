@@ -2,8 +2,8 @@
 
 import pathlib
 
-from support.load import CProgram
-from support.report import Report
+from support.measurement.load import CProgram
+from support.measurement.report import Report
 
 from .engines import temporary_folder
 from .jit import Figures

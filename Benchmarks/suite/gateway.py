@@ -12,9 +12,9 @@ import statistics
 import threading
 import time
 
-from support.gateway import GatewayClient, new_id
-from support.load import background
-from support.meter import Meter
+from support.platform.gateway import GatewayClient, new_id
+from support.measurement.load import background
+from support.measurement.meter import Meter
 from support.paths import PLATFORM
 from support.ports import free_port
 from support.waiting import until

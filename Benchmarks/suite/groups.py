@@ -8,7 +8,7 @@ import argparse
 import statistics
 import subprocess
 
-from support.report import Failure, Report
+from support.measurement.report import Failure, Report
 
 from . import clients
 from .engines import Engine

@@ -12,8 +12,8 @@ import subprocess
 import time
 from collections.abc import Iterator
 
-from support.meter import Meter
-from support.report import Failure, Report
+from support.measurement.meter import Meter
+from support.measurement.report import Failure, Report
 
 from .engines import running
 from .options import announce, counts

@@ -6,7 +6,7 @@ import subprocess
 import time
 from collections.abc import Callable
 
-from support.report import Failure, rounded
+from support.measurement.report import Failure, rounded
 
 from .options import announce
 

@@ -9,7 +9,7 @@ import multiprocessing
 import time
 import urllib.request
 
-from support.load import crowd
+from support.measurement.load import crowd
 from support.waiting import until
 
 from .engines import operate, running

@@ -8,9 +8,9 @@ import platform
 import threading
 import urllib.request
 
-from support.load import Demo, background
-from support.meter import Meter
-from support.report import LIMIT_MISSED, Failure
+from support.measurement.load import Demo, background
+from support.measurement.meter import Meter
+from support.measurement.report import LIMIT_MISSED, Failure
 from support.waiting import until
 
 from .engines import operate, running

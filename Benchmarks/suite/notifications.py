@@ -9,12 +9,12 @@ import contextlib
 import json
 import time
 
-from support.gateway import GatewayClient
-from support.metrics import page
-from support.notifications import NotificationReceiver
+from support.platform.gateway import GatewayClient
+from support.monitoring.metrics import page
+from support.platform.notifications import NotificationReceiver
 from support.ports import free_port
-from support.postgres import Postgres, address
-from support.report import Failure, Report
+from support.services.postgres import Postgres, address
+from support.measurement.report import Failure, Report
 from support.waiting import until
 
 from .engines import operate, running, temporary_folder

@@ -7,7 +7,7 @@ import pathlib
 import re
 
 from support.paths import ROOT
-from support.report import table
+from support.measurement.report import table
 
 from . import projection
 from .reports import StoredReport

@@ -12,9 +12,9 @@ import time
 import urllib.request
 
 from support.cluster import Cluster
-from support.load import Demo
-from support.meter import parent, seconds_with_children
-from support.report import LIMIT_MISSED, Failure
+from support.measurement.load import Demo
+from support.measurement.meter import parent, seconds_with_children
+from support.measurement.report import LIMIT_MISSED, Failure
 from support.waiting import until
 
 from .engines import operate, stating_syncs, temporary_folder

@@ -13,7 +13,7 @@ import random
 from collections.abc import Iterable, Iterator
 from datetime import datetime
 
-from support.report import Failure, Report
+from support.measurement.report import Failure, Report
 
 from .engines import temporary_folder
 from .sinks import add_binaries, run_in_swift

@@ -2,7 +2,7 @@
 
 import math
 
-from support.report import table
+from support.measurement.report import table
 
 Measured = dict[str, float]
 

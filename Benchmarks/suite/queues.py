@@ -21,9 +21,9 @@ import time
 from collections.abc import Callable, Iterator
 
 from support.cluster import Cluster
-from support.meter import Meter
-from support.report import WRONG_EVENTS, Failure, Report
-from support.workers import configure_group
+from support.measurement.meter import Meter
+from support.measurement.report import WRONG_EVENTS, Failure, Report
+from support.workloads.workers import configure_group
 
 from . import clients, jit
 from .engines import PARTITIONS, SHORT_SESSION, Engine

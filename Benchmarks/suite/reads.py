@@ -12,9 +12,9 @@ import subprocess
 import time
 from collections.abc import Iterator
 
-from support.gateway import new_id
+from support.platform.gateway import new_id
 from support.paths import RELEASE
-from support.report import Failure, Report
+from support.measurement.report import Failure, Report
 
 from .builds import Platform
 from .engines import running

@@ -8,7 +8,7 @@ import re
 import shlex
 
 from support.paths import ROOT
-from support.report import Failure, Report
+from support.measurement.report import Failure, Report
 
 FOLDER = ROOT / "Benchmarks/reports"
 

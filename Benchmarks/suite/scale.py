@@ -10,13 +10,13 @@ import pathlib
 import sqlite3
 import time
 
-from support import metrics
+from support.monitoring import metrics
 from support.cluster import Cluster
-from support.gateway import GatewayClient
-from support.load import crowd
-from support.meter import Meter
+from support.platform.gateway import GatewayClient
+from support.measurement.load import crowd
+from support.measurement.meter import Meter
 from support.paths import PLATFORM
-from support.report import Report
+from support.measurement.report import Report
 from support.waiting import until
 
 from . import projection

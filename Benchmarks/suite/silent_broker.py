@@ -18,7 +18,7 @@ import urllib.request
 import confluent_kafka
 
 from support.cluster import Cluster
-from support.report import Report
+from support.measurement.report import Report
 from support.waiting import until
 
 from .clients import java

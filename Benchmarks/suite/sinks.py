@@ -9,7 +9,7 @@ import subprocess
 import sys
 
 from support.paths import RELEASE, ROOT
-from support.report import LIMIT_MISSED, Failure, Report
+from support.measurement.report import LIMIT_MISSED, Failure, Report
 
 from .options import between
 

@@ -12,8 +12,8 @@ import subprocess
 from collections.abc import Callable, Iterator
 
 from support.cluster import Cluster
-from support.report import Failure, Report
-from support.transactions import coordinator
+from support.measurement.report import Failure, Report
+from support.protocol.transactions import coordinator
 
 from . import clients, jit
 from .engines import PARTITIONS, SHORT_SESSION, Engine, operate

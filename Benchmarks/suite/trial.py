@@ -7,10 +7,10 @@ import itertools
 import time
 
 from support.cluster import Cluster, CommandFailed
-from support.frames import array, string
-from support.load import Generator
-from support.meter import Meter
-from support.report import TIMED_OUT, Failure, TimedOut
+from support.protocol.frames import array, string
+from support.measurement.load import Generator
+from support.measurement.meter import Meter
+from support.measurement.report import TIMED_OUT, Failure, TimedOut
 from support.waiting import until
 
 from .clients.flood import JavaProducer

@@ -7,7 +7,7 @@ import urllib.request
 import pytest
 
 from support.cluster import Cluster
-from support.kafka_tools import KafkaTools
+from support.services.kafka_tools import KafkaTools
 from support.ports import free_port
 from support.waiting import until
 

@@ -6,7 +6,7 @@ from collections.abc import Sequence
 
 from platform_faults.people import Person
 from support.api import API
-from support.gateway import GatewayClient
+from support.platform.gateway import GatewayClient
 from support.waiting import until
 
 from .clients import Counter, read_topic

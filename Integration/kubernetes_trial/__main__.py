@@ -7,8 +7,8 @@ import tempfile
 import time
 
 from support.findings import print_pass
-from support.postgres import Postgres
-from support.tls import Authority
+from support.services.postgres import Postgres
+from support.security.tls import Authority
 
 from . import release, steps
 from .load import Load

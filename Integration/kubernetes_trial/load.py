@@ -8,7 +8,7 @@ from typing import Any
 
 from composition.clients import read_topic
 from platform_faults.people import Person
-from support.traffic import KEYS, Traffic, check_history, read_everything
+from support.workloads.traffic import KEYS, Traffic, check_history, read_everything
 from support.waiting import until
 
 from . import release

@@ -8,9 +8,9 @@ from collections.abc import Mapping
 from typing import Any
 
 from support.paths import ROOT
-from support.postgres import PASSWORD, Postgres
-from support.tls import FRESH, Authority
-from support.tls import run as openssl
+from support.services.postgres import PASSWORD, Postgres
+from support.security.tls import FRESH, Authority
+from support.security.tls import run as openssl
 
 NAME, NAMESPACE, ZONE = "kafka", "social", "zone-a"
 # The address of the only machine, in the script `cluster`.

@@ -3,8 +3,8 @@
 import functools
 from collections.abc import Callable
 
-from support.postgres import Postgres
-from support.tls import Authority
+from support.services.postgres import Postgres
+from support.security.tls import Authority
 from support.waiting import until
 
 from . import release

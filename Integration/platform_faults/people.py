@@ -6,7 +6,7 @@ import random
 import threading
 import time
 
-from support.gateway import GatewayClient, new_id
+from support.platform.gateway import GatewayClient, new_id
 
 
 class Person(threading.Thread):

@@ -7,7 +7,7 @@ import sqlite3
 import time
 
 from support.cluster import Cluster
-from support.gateway import GatewayClient
+from support.platform.gateway import GatewayClient
 from support.waiting import until
 
 from .people import Person

@@ -17,7 +17,7 @@ import sys
 import tempfile
 
 from support.findings import print_pass
-from support.report import WRONG_EVENTS, Failure
+from support.measurement.report import WRONG_EVENTS, Failure
 
 from .run import Trial
 

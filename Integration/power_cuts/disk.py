@@ -11,7 +11,7 @@ import subprocess
 import time
 
 from support.processes import Family
-from support.report import Failure
+from support.measurement.report import Failure
 
 IMAGE_BYTES = 16 << 30
 CLONE_NEWNS = 0x20000

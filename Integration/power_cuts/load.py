@@ -13,7 +13,7 @@ import time
 from collections.abc import Callable, Iterator, Sequence
 
 from support.cluster import Cluster
-from support.report import Failure
+from support.measurement.report import Failure
 from support.waiting import until
 
 PATIENCE_SECONDS = 60

@@ -9,7 +9,7 @@ from typing import Any
 
 from platform_faults.people import Person
 from support.cluster import Cluster
-from support.gateway import GatewayClient, new_id, post
+from support.platform.gateway import GatewayClient, new_id, post
 from support.waiting import until
 
 from .load import PATIENCE_SECONDS, Activity, History

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from confluent_kafka.admin import AdminClient, NewTopic
 
 from support.cluster import Cluster
-from support.frames import record_batch
+from support.protocol.frames import record_batch
 from support.waiting import until
 
 from . import clients

@@ -19,7 +19,7 @@ import signal
 import subprocess
 import sys
 
-from support.report import table
+from support.measurement.report import table
 
 from . import plan, runner
 from .candidate import FOLDER, REPORT, Candidate

@@ -6,11 +6,11 @@ import tarfile
 import time
 from typing import Any
 
-from support.bucket import Bucket, minio
+from support.services.bucket import Bucket, minio
 from support.cluster import Cluster
 from support.commands import ok
 from support.regions import numbered, write
-from support.transactions import ManualProducer, read_committed
+from support.protocol.transactions import ManualProducer, read_committed
 from support.waiting import until
 
 from .stored import only_data

@@ -6,9 +6,9 @@ import tarfile
 from confluent_kafka import AcknowledgeType
 
 from support.cluster import Cluster
-from support.power import CuttableDisk
+from support.faults.power import CuttableDisk
 from support.regions import numbered, write
-from support.workers import Worker, configure_group
+from support.workloads.workers import Worker, configure_group
 
 from .stored import only_data
 

@@ -14,8 +14,8 @@ from typing import Any
 import confluent_kafka
 
 from support.ports import free_port
-from support.postgres import Postgres, address
-from support.transactions import read_committed
+from support.services.postgres import Postgres, address
+from support.protocol.transactions import read_committed
 
 from . import outputs, stored
 from .build import Build, wait_for

@@ -9,7 +9,7 @@ import subprocess
 from collections.abc import Iterable, Mapping
 from typing import Any, Self
 
-from .frames import Connection
+from .protocol.frames import Connection
 from .paths import PROGRAM
 from .ports import Ports
 from .processes import Family

@@ -16,10 +16,10 @@ import time
 
 from platform_faults.people import Person
 from platform_faults.run import CONSUMERS
-from support import society
+from support.platform import society
 from support.findings import print_pass
-from support.gateway import GatewayClient
-from support.network import HOSTS, Network
+from support.platform.gateway import GatewayClient
+from support.faults.network import HOSTS, Network
 from support.waiting import until
 
 from .hosts import PORT, Hosts

@@ -10,10 +10,10 @@ import signal
 import subprocess
 import urllib.request
 
-from support.network import HOSTS, Network
+from support.faults.network import HOSTS, Network
 from support.paths import PROGRAM, RELEASE, ROOT
 from support.ports import free_port
-from support.postgres import PASSWORD, UNPRIVILEGED, Machine, unprivileged_folder
+from support.services.postgres import PASSWORD, UNPRIVILEGED, Machine, unprivileged_folder
 from support.processes import Family
 from support.waiting import until
 

@@ -21,7 +21,7 @@ import confluent_kafka  # noqa: E402
 from soak.writers import Kept, LastValues, client_settings  # noqa: E402
 from support.cluster import BROKERS, CLUSTER_ALONE, Cluster  # noqa: E402
 from support.findings import print_pass  # noqa: E402
-from support.messages import ask  # noqa: E402
+from support.protocol.messages import ask  # noqa: E402
 from support.waiting import until  # noqa: E402
 from upgrade import shares  # noqa: E402
 from upgrade.brokers import Brokers  # noqa: E402

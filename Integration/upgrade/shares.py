@@ -5,9 +5,9 @@ import json
 import confluent_kafka
 
 from support.cluster import Cluster
-from support.messages import ask
+from support.protocol.messages import ask
 from support.waiting import until
-from support.workers import Worker, accept, configure_group
+from support.workloads.workers import Worker, accept, configure_group
 from upgrade.brokers import Brokers
 
 FEATURE = "share.version"

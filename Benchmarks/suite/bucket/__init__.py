@@ -13,12 +13,12 @@ import subprocess
 import time
 from collections.abc import Iterator
 
-from support import bucket as store
-from support import metrics
+from support.services import bucket as store
+from support.monitoring import metrics
 from support.cluster import Cluster
-from support.load import Generator
-from support.meter import Meter
-from support.report import Failure, Report
+from support.measurement.load import Generator
+from support.measurement.meter import Meter
+from support.measurement.report import Failure, Report
 from support.waiting import until
 
 from ..engines import operate, running

@@ -5,9 +5,9 @@ import pathlib
 import sys
 from collections.abc import Callable
 
-from support.meter import OtherWork, describe_machine
+from support.measurement.meter import OtherWork, describe_machine
 from support.paths import RELEASE
-from support.report import Report
+from support.measurement.report import Report
 
 from ..engines import ENGINES, Engine, kafka_home
 from ..options import some_of

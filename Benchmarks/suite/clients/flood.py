@@ -5,7 +5,7 @@ import json
 import subprocess
 from collections.abc import Callable, Iterator
 
-from support.report import TIMED_OUT, Failure, TimedOut
+from support.measurement.report import TIMED_OUT, Failure, TimedOut
 
 from ..jit import Figures
 from . import java

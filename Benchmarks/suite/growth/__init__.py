@@ -12,8 +12,8 @@ import argparse
 import functools
 from collections.abc import Callable
 
-from support.meter import describe_machine
-from support.report import Report
+from support.measurement.meter import describe_machine
+from support.measurement.report import Report
 
 from ..engines import ENGINES
 from ..options import announce, between, some_of

@@ -7,7 +7,7 @@ import statistics
 import time
 
 from support.cluster import Cluster
-from support.meter import Meter
+from support.measurement.meter import Meter
 from support.waiting import until
 
 from ..engines import operate, running

@@ -14,8 +14,8 @@ from collections.abc import Callable
 from confluent_kafka.admin import AdminClient
 
 from support.cluster import Cluster
-from support.load import Generator
-from support.report import Failure
+from support.measurement.load import Generator
+from support.measurement.report import Failure
 from support.waiting import until
 
 from ..engines import ask, kafka_home, operate, running

@@ -9,7 +9,7 @@ from collections.abc import Iterator
 
 import confluent_kafka
 
-from support.report import Failure
+from support.measurement.report import Failure
 from support.waiting import until
 
 from ..options import rest

@@ -17,10 +17,10 @@ from collections.abc import Iterator
 import confluent_kafka
 
 from support.cluster import Cluster
-from support.gateway import GatewayClient
-from support.load import Generator, background
-from support.meter import Meter
-from support.report import Failure, Report
+from support.platform.gateway import GatewayClient
+from support.measurement.load import Generator, background
+from support.measurement.meter import Meter
+from support.measurement.report import Failure, Report
 from support.waiting import until
 
 from ..engines import ask, kafka_home, operate, running

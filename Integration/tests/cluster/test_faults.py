@@ -7,8 +7,8 @@ import time
 import confluent_kafka
 import pytest
 
-from support.frames import METADATA, NONE, NOT_ENOUGH_REPLICAS, array, record_batch, string
-from support.traffic import PARTITIONS, Traffic, check_history, read_everything
+from support.protocol.frames import METADATA, NONE, NOT_ENOUGH_REPLICAS, array, record_batch, string
+from support.workloads.traffic import PARTITIONS, Traffic, check_history, read_everything
 from support.waiting import until
 
 def member(cluster, group, topic):

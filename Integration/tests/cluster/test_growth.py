@@ -9,12 +9,12 @@ import time
 
 import pytest
 
-from support.apache_kafka import started_on_copy
+from support.services.apache_kafka import started_on_copy
 from support.cluster import Cluster
 from support.commands import ok, run
-from support.gateway import GatewayClient
+from support.platform.gateway import GatewayClient
 from support.paths import PROGRAM
-from support.traffic import Traffic, check_history, read_everything
+from support.workloads.traffic import Traffic, check_history, read_everything
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]

@@ -5,7 +5,7 @@ import os
 import pytest
 
 from support.commands import ok
-from support.metrics import health
+from support.monitoring.metrics import health
 from support.paths import PROGRAM
 from support.waiting import until
 

@@ -5,8 +5,8 @@ import time
 
 import pytest
 
-from support.frames import Closed, array, compact_string, unsigned_varint
-from support.traffic import Traffic, check_history, read_everything
+from support.protocol.frames import Closed, array, compact_string, unsigned_varint
+from support.workloads.traffic import Traffic, check_history, read_everything
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]

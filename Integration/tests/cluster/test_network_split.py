@@ -11,12 +11,13 @@ import time
 
 import pytest
 
-from support import commands, metrics
-from support.frames import NOT_ENOUGH_REPLICAS, NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT, Connection, record_batch
-from support.network import HOSTS, Network
+from support import commands
+from support.monitoring import metrics
+from support.protocol.frames import NOT_ENOUGH_REPLICAS, NOT_LEADER_OR_FOLLOWER, REQUEST_TIMED_OUT, Connection, record_batch
+from support.faults.network import HOSTS, Network
 from support.nodes import Nodes
 from support.paths import PROGRAM
-from support.traffic import PARTITIONS, Traffic, check_history, read_everything
+from support.workloads.traffic import PARTITIONS, Traffic, check_history, read_everything
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]

@@ -6,8 +6,8 @@ import subprocess
 
 import pytest
 
-from support.frames import INVALID_CONFIG, INVALID_REQUEST, NONE, array, record_batch, string
-from support.messages import ask
+from support.protocol.frames import INVALID_CONFIG, INVALID_REQUEST, NONE, array, record_batch, string
+from support.protocol.messages import ask
 from support.paths import PROGRAM, ROOT
 from support.waiting import until
 

@@ -10,8 +10,8 @@ import subprocess
 import pytest
 
 from support.commands import ok, run
-from support.frames import record_batch
-from support.gateway import GatewayClient
+from support.protocol.frames import record_batch
+from support.platform.gateway import GatewayClient
 from support.paths import PLATFORM, PROGRAM
 from support.ports import free_port
 from support.waiting import until

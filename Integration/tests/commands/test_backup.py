@@ -11,7 +11,7 @@ import pytest
 
 from support.commands import ok, run
 from support.paths import PROGRAM
-from support.transactions import ManualProducer
+from support.protocol.transactions import ManualProducer
 from support.waiting import until
 
 OLD = '{"key": "ada", "value": "old", "timestamp": 1000, "partition": 0}\n'

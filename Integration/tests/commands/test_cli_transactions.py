@@ -9,7 +9,7 @@ import confluent_kafka
 import pytest
 
 from support.commands import ok, run
-from support.dashboard import Dashboard
+from support.monitoring.dashboard import Dashboard
 from support.paths import PROGRAM
 from support.waiting import until
 

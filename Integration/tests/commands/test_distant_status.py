@@ -9,7 +9,7 @@ import time
 import pytest
 
 from support.commands import run
-from support.frames import METADATA
+from support.protocol.frames import METADATA
 from support.nodes import Nodes
 from support.paths import PROGRAM
 from support.ports import free_port

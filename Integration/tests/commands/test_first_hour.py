@@ -11,13 +11,13 @@ from contextlib import closing
 
 import pytest
 
-from support.apache_kafka import started_on_copy
+from support.services.apache_kafka import started_on_copy
 from support.cluster import BROKERS
 from support.commands import ok, run
-from support.groups import Group
+from support.workloads.groups import Group
 from support.manual import blocks
 from support.paths import ROOT
-from support.transactions import ManualProducer, read_committed
+from support.protocol.transactions import ManualProducer, read_committed
 from support.waiting import until
 
 pytestmark = pytest.mark.long

@@ -9,10 +9,10 @@ import stat
 import pytest
 
 from releases.stored_bucket import await_backup
-from support import bucket as store
+from support.services import bucket as store
 from support.cluster import Cluster
 from support.commands import ok
-from support.gateway import GatewayClient, post
+from support.platform.gateway import GatewayClient, post
 from support.paths import PROGRAM
 from support.waiting import until
 

@@ -20,11 +20,11 @@ from hypothesis import strategies
 from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule, run_state_machine_as_test
 
 from releases.stored_bucket import await_backup
-from support import bucket as store
+from support.services import bucket as store
 from support.cluster import Cluster
 from support.commands import ok
-from support.disk_search import places
-from support.gateway import GatewayClient, post
+from support.platform.disk_search import places
+from support.platform.gateway import GatewayClient, post
 from support.paths import PROGRAM
 from support.waiting import until
 

@@ -10,11 +10,11 @@ import sys
 
 import pytest
 
-from support import metrics
+from support.monitoring import metrics
 from support.cluster import Cluster
 from support.commands import ok, run
 from support.paths import PROGRAM
-from support.share_starts import configure, set_start
+from support.protocol.share_starts import configure, set_start
 from support.waiting import until
 
 pytestmark = [pytest.mark.embedded_only, pytest.mark.skipif(sys.platform != "linux", reason="needs a subreaper")]

@@ -11,7 +11,7 @@ from typing import Any
 
 import pytest
 
-from support.network import Network
+from support.faults.network import Network
 from support.paths import PROGRAM
 from support.processes import Family
 from support.waiting import until

@@ -12,7 +12,7 @@ import pytest
 import yaml
 
 from support.paths import BROKER, PROGRAM, ROOT
-from support.prometheus import DEPLOY
+from support.monitoring.prometheus import DEPLOY
 from support.waiting import until
 
 ALERTS = DEPLOY / "prometheus" / "alerts.yml"

@@ -9,8 +9,8 @@ from confluent_kafka import Consumer, TopicPartition
 
 from support.commands import ok
 from support.regions import Member, committed, mirror, mirror_status, numbered, write
-from support.share_starts import accept, configure, set_start, settings_of, start_of
-from support.transactions import read_committed
+from support.protocol.share_starts import accept, configure, set_start, settings_of, start_of
+from support.protocol.transactions import read_committed
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]

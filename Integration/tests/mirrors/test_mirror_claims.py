@@ -15,9 +15,9 @@ from confluent_kafka.admin import AdminClient
 
 from support.cluster import Cluster
 from support.commands import ok
-from support.frames import Connection
+from support.protocol.frames import Connection
 from support.regions import mirror, mirror_status, numbered, write
-from support.transactions import ManualProducer, read_committed
+from support.protocol.transactions import ManualProducer, read_committed
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]

@@ -10,11 +10,11 @@ import pytest
 from confluent_kafka import TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from support import metrics
-from support.apache_kafka import PATIENT_KAFKA
+from support.monitoring import metrics
+from support.services.apache_kafka import PATIENT_KAFKA
 from support.cluster import BROKERS, Cluster
 from support.commands import ok
-from support.gateway import GatewayClient, new_id
+from support.platform.gateway import GatewayClient, new_id
 from support.regions import (
     Guide,
     Member,
@@ -27,7 +27,7 @@ from support.regions import (
     numbered,
     write,
 )
-from support.transactions import ManualProducer, read_committed
+from support.protocol.transactions import ManualProducer, read_committed
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]

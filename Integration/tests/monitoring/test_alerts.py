@@ -8,7 +8,7 @@ import confluent_kafka
 import pytest
 
 from support.waiting import until
-from support.watching import Watch, alert_settings, commit
+from support.monitoring.watching import Watch, alert_settings, commit
 
 # These alerts usually need five or ten seconds without the problem to clear. `AlertRuleTests` checks those
 # times in virtual time, and test_dashboard.py waits for one of them.

@@ -12,10 +12,10 @@ import time
 import confluent_kafka
 import pytest
 
-from support.frames import record_batch
+from support.protocol.frames import record_batch
 from support.waiting import until
-from support.watching import Watch, alert_settings
-from support.webhooks import MetricsPages
+from support.monitoring.watching import Watch, alert_settings
+from support.monitoring.webhooks import MetricsPages
 
 pytestmark = [pytest.mark.long, pytest.mark.usefixtures("whole")]
 

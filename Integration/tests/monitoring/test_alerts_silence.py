@@ -6,10 +6,10 @@ import signal
 import pytest
 
 from support.api import API
-from support.dashboard import Dashboard
+from support.monitoring.dashboard import Dashboard
 from support.waiting import until
-from support.watching import alert_settings
-from support.webhooks import Receiver
+from support.monitoring.watching import alert_settings
+from support.monitoring.webhooks import Receiver
 
 pytestmark = pytest.mark.long
 

@@ -10,9 +10,9 @@ import confluent_kafka
 import pytest
 from playwright.sync_api import expect
 
-from support.browser import Browser, live, screenshot, tile, verdict
+from support.monitoring.browser import Browser, live, screenshot, tile, verdict
 from support.cluster import Cluster
-from support.dashboard import Dashboard, Users
+from support.monitoring.dashboard import Dashboard, Users
 from support.waiting import until
 
 pytestmark = pytest.mark.long

@@ -11,12 +11,12 @@ import pytest
 
 from support.api import API
 from support.cluster import Cluster, CommandFailed
-from support.dashboard import Dashboard
+from support.monitoring.dashboard import Dashboard
 from support.paths import ROOT
 from support.ports import free_port
-from support.records import awkward_records
+from support.workloads.records import awkward_records
 from support.waiting import until
-from support.watching import commit
+from support.monitoring.watching import commit
 
 
 @pytest.fixture(scope="module")

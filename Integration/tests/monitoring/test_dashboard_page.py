@@ -1,6 +1,6 @@
 """The dashboard's page in a real browser, with the monitor's scenes: every state, hostile names, a thousand partitions.
 
-support/fake_dashboard.py replaces the server. test_dashboard.py tests the real one on a real cluster.
+support/monitoring/fake_dashboard.py replaces the server. test_dashboard.py tests the real one on a real cluster.
 """
 
 import re
@@ -10,12 +10,12 @@ import urllib.parse
 import pytest
 from playwright.sync_api import expect
 
-from support.accessibility import serious_violations
-from support.browser import Browser, screenshot, tile, verdict
-from support.fake_dashboard import FakeDashboard
+from support.monitoring.accessibility import serious_violations
+from support.monitoring.browser import Browser, screenshot, tile, verdict
+from support.monitoring.fake_dashboard import FakeDashboard
 from support.paths import ROOT
 from support.ports import free_port
-from support.scenes import MARKUP
+from support.monitoring.scenes import MARKUP
 
 WEB = ROOT / "Sources" / "Operations" / "Dashboard" / "Web"
 STATES = {"healthy": "Healthy", "degraded": "Degraded", "unavailable": "Unavailable", "down": "Unavailable"}

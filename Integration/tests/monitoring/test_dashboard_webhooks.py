@@ -13,10 +13,10 @@ import pytest
 from support.api import API
 from support.cluster import Cluster, CommandFailed
 from support.commands import run
-from support.dashboard import Dashboard
+from support.monitoring.dashboard import Dashboard
 from support.paths import BROKER, PROGRAM
 from support.ports import free_port
-from support.tls import Authority, Receiver
+from support.security.tls import Authority, Receiver
 from support.waiting import until
 
 pytestmark = pytest.mark.long

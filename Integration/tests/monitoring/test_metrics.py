@@ -8,8 +8,9 @@ import subprocess
 import confluent_kafka
 import pytest
 
-from support import frames, metrics
-from support.frames import record_batch
+from support.monitoring import metrics
+from support.protocol import frames
+from support.protocol.frames import record_batch
 from support.paths import PROGRAM, ROOT
 from support.waiting import until
 

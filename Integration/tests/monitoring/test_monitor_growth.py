@@ -11,9 +11,9 @@ import pytest
 import yaml
 from playwright.sync_api import expect
 
-from support.browser import Browser, live
+from support.monitoring.browser import Browser, live
 from support.cluster import Cluster
-from support.dashboard import Dashboard
+from support.monitoring.dashboard import Dashboard
 from support.paths import BROKER, PROGRAM, ROOT
 from support.ports import free_port
 from support.waiting import until

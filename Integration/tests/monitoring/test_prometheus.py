@@ -9,12 +9,12 @@ import urllib.parse
 import pytest
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
-from support import metrics
-from support.dashboard import Dashboard
+from support.monitoring import metrics
+from support.monitoring.dashboard import Dashboard
 from support.ports import free_port
-from support.prometheus import DEPLOY, PLATFORM_METRICS, Prometheus
+from support.monitoring.prometheus import DEPLOY, PLATFORM_METRICS, Prometheus
 from support.waiting import until
-from support.watching import commit
+from support.monitoring.watching import commit
 
 pytestmark = pytest.mark.long
 

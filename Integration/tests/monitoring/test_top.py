@@ -12,7 +12,7 @@ import termios
 import time
 
 from support.waiting import until
-from support.watching import Watch
+from support.monitoring.watching import Watch
 
 
 class OnTerminal:

@@ -8,13 +8,13 @@ import signal
 import confluent_kafka
 import pytest
 
-from support import metrics
+from support.monitoring import metrics
 from support.cluster import UNHEALTHY
 from support.commands import ok, run
-from support.dashboard import Dashboard
-from support.gateway import GatewayClient, new_id
+from support.monitoring.dashboard import Dashboard
+from support.platform.gateway import GatewayClient, new_id
 from support.paths import PROGRAM
-from support.prometheus import DEPLOY, PLATFORM_METRICS
+from support.monitoring.prometheus import DEPLOY, PLATFORM_METRICS
 from support.waiting import until
 
 pytestmark = pytest.mark.long

@@ -9,10 +9,10 @@ import pytest
 from confluent_kafka import AcknowledgeType, ShareConsumer, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from support import metrics
+from support.monitoring import metrics
 from support.cluster import Cluster
 from support.commands import ok, run
-from support.prometheus import DEPLOY
+from support.monitoring.prometheus import DEPLOY
 from support.waiting import until
 
 LETTERS = "errors.deadletterqueue.topic.name"

@@ -8,12 +8,12 @@ import time
 
 import pytest
 
-from support.gateway import post
+from support.platform.gateway import post
 from support.paths import PLATFORM
-from support.platform_processes import Gateway
+from support.platform.platform_processes import Gateway
 from support.ports import free_port
 from support.waiting import until
-from support.web_tokens import Key, encoded, openssl
+from support.security.web_tokens import Key, encoded, openssl
 
 SECRET = b"the secret of the app's login"
 CLAIMS = {"iss": "https://login.example", "aud": "social", "sub": "auth0|ada"}

@@ -11,9 +11,9 @@ import subprocess
 
 import pytest
 
-from support import society
+from support.platform import society
 from support.ports import free_port
-from support.postgres import Machine
+from support.services.postgres import Machine
 from support.waiting import until
 
 DATABASE, WORKERS = os.environ.get("STREAMSOCIAL_TEST_DATABASE"), os.environ.get("STREAMSOCIAL_TEST_WORKERS")

@@ -13,15 +13,16 @@ from confluent_kafka.admin import AdminClient
 
 from releases.build import Build
 from releases.stored import wrong_answers
-from support import commands, society
+from support import commands
+from support.platform import society
 from support.api import API
-from support.disk_search import places
-from support.gateway import GatewayClient, new_id
+from support.platform.disk_search import places
+from support.platform.gateway import GatewayClient, new_id
 from support.paths import PLATFORM, RELEASE, ROOT
 from support.ports import free_port
-from support.postgres import Machine, Postgres, address
+from support.services.postgres import Machine, Postgres, address
 from support.regions import mirror
-from support.stream import Stream
+from support.platform.stream import Stream
 from support.waiting import until
 
 DELETED = ["quincelane", "olivetag", "firsttext", "secondtext", "firstpicture", "oldbiography"]

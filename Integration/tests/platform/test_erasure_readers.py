@@ -4,10 +4,10 @@ import shutil
 
 import pytest
 
-from support.disk_search import places
-from support.groups import Group
-from support.postgres import Machine
-from support.share_starts import configure, set_start
+from support.platform.disk_search import places
+from support.workloads.groups import Group
+from support.services.postgres import Machine
+from support.protocol.share_starts import configure, set_start
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]

@@ -9,11 +9,11 @@ import time
 
 import pytest
 
-from support import metrics
-from support.gateway import GatewayClient, new_id, post
+from support.monitoring import metrics
+from support.platform.gateway import GatewayClient, new_id, post
 from support.paths import PLATFORM
-from support.platform_processes import Consumer, Gateway
-from support.stream import Stream
+from support.platform.platform_processes import Consumer, Gateway
+from support.platform.stream import Stream
 from support.waiting import until
 from test_platform import read_log
 

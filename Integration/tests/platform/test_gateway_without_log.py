@@ -8,9 +8,9 @@ import signal
 import confluent_kafka
 import pytest
 
-from support import metrics
-from support.gateway import new_id, post
-from support.platform_processes import Consumer, Gateway
+from support.monitoring import metrics
+from support.platform.gateway import new_id, post
+from support.platform.platform_processes import Consumer, Gateway
 from support.waiting import until
 
 

@@ -6,9 +6,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from support.gateway import GatewayClient
+from support.platform.gateway import GatewayClient
 from support.ports import free_port
-from support.postgres import Machine, Postgres, address
+from support.services.postgres import Machine, Postgres, address
 from support.waiting import until
 
 

@@ -10,7 +10,7 @@ import pytest
 
 from support.commands import ok
 from support.paths import PLATFORM, ROOT
-from support.platform_processes import Gateway
+from support.platform.platform_processes import Gateway
 from support.ports import free_port
 from support.waiting import until
 

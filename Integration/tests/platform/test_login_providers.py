@@ -8,7 +8,7 @@ import threading
 
 import pytest
 
-from support.gateway import GatewayClient
+from support.platform.gateway import GatewayClient
 from support.paths import PLATFORM
 from support.waiting import until
 from test_app_login import RULES, Key, status, token

@@ -4,7 +4,7 @@ import confluent_kafka
 import pytest
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource
 
-from support.gateway import GatewayClient
+from support.platform.gateway import GatewayClient
 from support.waiting import until
 
 pytestmark = pytest.mark.embedded_only

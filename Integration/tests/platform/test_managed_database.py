@@ -10,8 +10,8 @@ from support import commands
 from support.cluster import Cluster
 from support.paths import PROGRAM
 from support.ports import free_port
-from support.postgres import PASSWORD, Machine, Postgres, address
-from support.relay import Relay
+from support.services.postgres import PASSWORD, Machine, Postgres, address
+from support.faults.relay import Relay
 from support.waiting import until
 
 pytestmark = pytest.mark.long

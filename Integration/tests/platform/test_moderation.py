@@ -11,11 +11,11 @@ import time
 import pytest
 
 from support.api import API
-from support.gateway import new_id, post
+from support.platform.gateway import new_id, post
 from support.paths import PLATFORM
-from support.platform_processes import Consumer, Gateway
+from support.platform.platform_processes import Consumer, Gateway
 from support.ports import free_port
-from support.stream import Stream
+from support.platform.stream import Stream
 from support.waiting import until
 from test_app_login import RULES, SECRET, token
 

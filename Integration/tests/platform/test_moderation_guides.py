@@ -7,8 +7,8 @@ import shlex
 import pytest
 
 from support import commands
-from support.disk_search import places
-from support.gateway import GatewayClient
+from support.platform.disk_search import places
+from support.platform.gateway import GatewayClient
 from support.paths import PLATFORM, PROGRAM, ROOT
 from support.waiting import until
 

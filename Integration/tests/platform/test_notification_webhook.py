@@ -7,13 +7,14 @@ import time
 
 import pytest
 from standardwebhooks import Webhook, WebhookVerificationError
-from support import commands, metrics
-from support.gateway import new_id, post
-from support.notifications import NotificationReceiver, new_secret
+from support import commands
+from support.monitoring import metrics
+from support.platform.gateway import new_id, post
+from support.platform.notifications import NotificationReceiver, new_secret
 from support.paths import PROGRAM
-from support.patient_client import PatientClient
+from support.platform.patient_client import PatientClient
 from support.ports import free_port
-from support.postgres import Machine, Postgres, address
+from support.services.postgres import Machine, Postgres, address
 from support.regions import mirror
 from support.waiting import until
 

@@ -8,7 +8,7 @@ import sys
 
 import pytest
 
-from support.patient_client import PatientClient
+from support.platform.patient_client import PatientClient
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]

@@ -2,7 +2,7 @@
 
 import pytest
 
-from support.platform_processes import Consumer, Gateway
+from support.platform.platform_processes import Consumer, Gateway
 from support.waiting import until
 
 

@@ -9,9 +9,9 @@ import threading
 
 import confluent_kafka
 
-from support.gateway import new_id
+from support.platform.gateway import new_id
 from support.paths import PLATFORM
-from support.platform_processes import Consumer
+from support.platform.platform_processes import Consumer
 from support.waiting import until
 
 PROGRAM = PLATFORM

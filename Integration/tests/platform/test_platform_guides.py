@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-from support.gateway import GatewayClient
+from support.platform.gateway import GatewayClient
 from support.manual import blocks
 from support.paths import RELEASE, ROOT
 from support.waiting import until

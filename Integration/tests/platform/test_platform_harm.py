@@ -9,10 +9,10 @@ import confluent_kafka
 import pytest
 
 from platform_faults.run import CONSUMERS, Platform
-from support import metrics
-from support.disks import SmallDisk
-from support.gateway import new_id
-from support.patient_client import PatientClient
+from support.monitoring import metrics
+from support.faults.disks import SmallDisk
+from support.platform.gateway import new_id
+from support.platform.patient_client import PatientClient
 from support.waiting import until
 
 pytestmark = pytest.mark.long

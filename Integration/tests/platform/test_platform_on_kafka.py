@@ -6,11 +6,11 @@ import os
 import confluent_kafka
 import pytest
 
-from support.apache_kafka import PATIENT_KAFKA
+from support.services.apache_kafka import PATIENT_KAFKA
 from support.cluster import Cluster
-from support.gateway import GatewayClient, new_id
+from support.platform.gateway import GatewayClient, new_id
 from support.regions import mirror
-from support.share_starts import configure, set_start, settings_of, start_of
+from support.protocol.share_starts import configure, set_start, settings_of, start_of
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.skipif(not os.environ.get("KAFKA_HOME"), reason="skipped: KAFKA_HOME is not set")]

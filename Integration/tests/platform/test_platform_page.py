@@ -11,11 +11,11 @@ import confluent_kafka
 import pytest
 from playwright.sync_api import expect
 
-from support.accessibility import serious_violations
-from support.browser import Browser, screenshot
-from support.gateway import new_id, post
+from support.monitoring.accessibility import serious_violations
+from support.monitoring.browser import Browser, screenshot
+from support.platform.gateway import new_id, post
 from support.paths import PLATFORM, ROOT
-from support.platform_processes import Consumer, Gateway
+from support.platform.platform_processes import Consumer, Gateway
 from support.waiting import until
 
 pytestmark = pytest.mark.long

@@ -12,14 +12,15 @@ import subprocess
 import confluent_kafka.admin
 import pytest
 
-from support import commands, society
+from support import commands
+from support.platform import society
 from support.api import API
-from support.gateway import new_id
+from support.platform.gateway import new_id
 from support.paths import PROGRAM, ROOT
-from support.patient_client import PatientClient
+from support.platform.patient_client import PatientClient
 from support.ports import free_port
-from support.postgres import PASSWORD, Machine, Postgres, address
-from support.stream import Stream
+from support.services.postgres import PASSWORD, Machine, Postgres, address
+from support.platform.stream import Stream
 from support.waiting import until
 
 pytestmark = pytest.mark.long

@@ -10,7 +10,7 @@ import pytest
 
 from support.cluster import Cluster
 from support.commands import ok, run
-from support.gateway import GatewayClient
+from support.platform.gateway import GatewayClient
 from support.paths import PROGRAM
 from support.ports import free_port
 from support.waiting import until

@@ -4,7 +4,7 @@ import time
 
 import pytest
 
-from support.gateway import GatewayClient, new_id, post
+from support.platform.gateway import GatewayClient, new_id, post
 from support.waiting import until
 
 

@@ -8,9 +8,9 @@ import time
 import confluent_kafka
 import pytest
 
-from support.gateway import new_id
-from support.platform_processes import Consumer, Gateway
-from support.stream import Stream
+from support.platform.gateway import new_id
+from support.platform.platform_processes import Consumer, Gateway
+from support.platform.stream import Stream
 from support.waiting import until
 
 

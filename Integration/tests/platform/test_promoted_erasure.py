@@ -6,9 +6,9 @@ import time
 
 import pytest
 
-from support.disk_search import places
+from support.platform.disk_search import places
 from support.ports import free_port
-from support.postgres import Machine
+from support.services.postgres import Machine
 from support.regions import write
 from support.waiting import until
 

@@ -10,8 +10,8 @@ import pytest
 from support.api import API
 from support.cluster import Cluster
 from support.commands import ok, run
-from support.dashboard import Dashboard
-from support.gateway import GatewayClient
+from support.monitoring.dashboard import Dashboard
+from support.platform.gateway import GatewayClient
 from support.paths import PLATFORM, PROGRAM, ROOT
 from support.waiting import until
 

@@ -11,11 +11,11 @@ import urllib.parse
 import pytest
 
 from releases.build import Build
-from support.gateway import new_id
+from support.platform.gateway import new_id
 from support.paths import RELEASE
-from support.patient_client import PatientClient
+from support.platform.patient_client import PatientClient
 from support.ports import Ports
-from support.stream import Stream
+from support.platform.stream import Stream
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]

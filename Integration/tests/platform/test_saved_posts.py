@@ -6,9 +6,9 @@ import confluent_kafka
 import pytest
 
 from support import commands
-from support.gateway import new_id
+from support.platform.gateway import new_id
 from support.paths import PLATFORM
-from support.platform_processes import Consumer, Gateway
+from support.platform.platform_processes import Consumer, Gateway
 from support.waiting import until
 
 

@@ -4,7 +4,7 @@ import json
 
 import pytest
 
-from support.gateway import GatewayClient
+from support.platform.gateway import GatewayClient
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 

@@ -1,6 +1,6 @@
 """`skip` says in plain words why it skips nothing."""
 
-from support.postgres import Machine
+from support.services.postgres import Machine
 from support.waiting import until
 
 

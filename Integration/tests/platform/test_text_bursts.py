@@ -9,8 +9,8 @@ import threading
 import pytest
 
 from support.commands import ok
-from support.gateway import GatewayClient, post
-from support.platform_processes import Gateway
+from support.platform.gateway import GatewayClient, post
+from support.platform.platform_processes import Gateway
 from support.waiting import until
 
 BURST = 20

@@ -8,12 +8,12 @@ from concurrent.futures import ThreadPoolExecutor
 import confluent_kafka
 import pytest
 
-from support.gateway import new_id, post
-from support.patient_client import PatientClient
-from support.platform_processes import Consumer, Gateway
+from support.platform.gateway import new_id, post
+from support.platform.patient_client import PatientClient
+from support.platform.platform_processes import Consumer, Gateway
 from support.ports import free_port
-from support.postgres import Machine, Postgres, address
-from support.stream import Stream
+from support.services.postgres import Machine, Postgres, address
+from support.platform.stream import Stream
 
 
 @pytest.fixture(scope="module", params=["sqlite", pytest.param("postgres", marks=pytest.mark.long)])

@@ -10,9 +10,9 @@ import sys
 
 import pytest
 
-from support.load import Generator
+from support.measurement.load import Generator
 from support.paths import PROGRAM, RELEASE, ROOT
-from support.report import Failure
+from support.measurement.report import Failure
 from support.waiting import until
 
 sys.path.append(str(ROOT / "Benchmarks"))

@@ -6,10 +6,10 @@ import sys
 
 import pytest
 
-from support.load import Generator
-from support.meter import Meter, seconds_with_children
+from support.measurement.load import Generator
+from support.measurement.meter import Meter, seconds_with_children
 from support.paths import ROOT
-from support.report import Report
+from support.measurement.report import Report
 
 sys.path.append(str(ROOT / "Benchmarks"))
 

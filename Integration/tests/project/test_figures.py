@@ -8,7 +8,7 @@ import sys
 import pytest
 
 from support.paths import ROOT
-from support.report import Report
+from support.measurement.report import Report
 
 sys.path.append(str(ROOT / "Benchmarks"))
 

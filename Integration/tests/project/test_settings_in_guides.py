@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from support import tls
+from support.security import tls
 from support.commands import run
 from support.paths import BROKER, PROGRAM, ROOT
 from support.ports import free_port

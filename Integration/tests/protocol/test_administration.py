@@ -18,7 +18,7 @@ from confluent_kafka.admin import (
     ResourceType,
 )
 
-from support.clients import BY_NAME
+from support.workloads.clients import BY_NAME
 from support.waiting import until
 
 

@@ -9,7 +9,7 @@ import time
 import confluent_kafka
 import pytest
 
-from support.frames import (
+from support.protocol.frames import (
     FETCH, INVALID_RECORD, INVALID_TIMESTAMP, NONE, PRODUCE, UNKNOWN_SERVER_ERROR, Reader, array, byte_string, crc32c, string, varint,
 )
 from support.waiting import until

@@ -6,9 +6,9 @@ import time
 
 import pytest
 
-from support import frames
-from support.clients import BY_NAME
-from support.frames import Closed, array, compact_string, record_batch, string
+from support.protocol import frames
+from support.workloads.clients import BY_NAME
+from support.protocol.frames import Closed, array, compact_string, record_batch, string
 
 
 @pytest.fixture(scope="module")

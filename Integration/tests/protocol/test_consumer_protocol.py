@@ -7,9 +7,9 @@ import pytest
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, NewPartitions
 
 from support.cluster import Cluster
-from support.groups import Group
-from support.kafka_tools import KafkaTools
-from support.messages import ask
+from support.workloads.groups import Group
+from support.services.kafka_tools import KafkaTools
+from support.protocol.messages import ask
 from support.waiting import until
 
 INVALID_REGULAR_EXPRESSION = 128

@@ -5,7 +5,7 @@ import struct
 
 import pytest
 
-from support.frames import (
+from support.protocol.frames import (
     FETCH, FETCH_SESSION_ID_NOT_FOUND, INVALID_FETCH_SESSION_EPOCH, NONE, OFFSET_OUT_OF_RANGE, array, record_batch, string,
 )
 

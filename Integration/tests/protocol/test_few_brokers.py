@@ -2,7 +2,7 @@
 
 import pytest
 
-from support.frames import INVALID_REPLICATION_FACTOR, NONE
+from support.protocol.frames import INVALID_REPLICATION_FACTOR, NONE
 from support.waiting import until
 from test_append_validation import batch, produce, record
 

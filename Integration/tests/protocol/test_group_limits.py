@@ -6,7 +6,7 @@ import struct
 
 import pytest
 
-from support.frames import NONE, array, byte_string, record_batch, string
+from support.protocol.frames import NONE, array, byte_string, record_batch, string
 from support.waiting import until
 
 OFFSETS_TOPIC = "__consumer_offsets"

@@ -10,7 +10,7 @@ import kafka
 from confluent_kafka import ConsumerGroupTopicPartitions, TopicPartition
 from confluent_kafka.admin import AdminClient
 
-from support.clients import BY_NAME
+from support.workloads.clients import BY_NAME
 from support.waiting import until
 
 ALL = {0, 1, 2}

@@ -12,10 +12,10 @@ import zlib
 
 import pytest
 
-from support.clients import BY_NAME
-from support.frames import LIST_OFFSETS, MESSAGE_TOO_LARGE, array, crc32c, string, varint
+from support.workloads.clients import BY_NAME
+from support.protocol.frames import LIST_OFFSETS, MESSAGE_TOO_LARGE, array, crc32c, string, varint
 from support.paths import RELEASE, ROOT
-from support.records import plain_records
+from support.workloads.records import plain_records
 
 pytestmark = [pytest.mark.long, pytest.mark.alone]
 

@@ -12,8 +12,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-from support import metrics
-from support.frames import (
+from support.monitoring import metrics
+from support.protocol.frames import (
     FETCH, PRODUCE, UNKNOWN_SERVER_ERROR, Closed, array, byte_string, compact_string, record_batch, string,
     unsigned_varint,
 )

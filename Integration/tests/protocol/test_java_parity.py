@@ -9,7 +9,7 @@ import subprocess
 
 import pytest
 
-from support.apache_kafka import PATIENT_KAFKA
+from support.services.apache_kafka import PATIENT_KAFKA
 from support.paths import ROOT
 
 PROPERTIES = [

@@ -4,7 +4,7 @@ import re
 
 import pytest
 
-from support.clients import BY_NAME
+from support.workloads.clients import BY_NAME
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.kafka_tools]

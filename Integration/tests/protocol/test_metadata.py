@@ -8,7 +8,7 @@ import kafka.admin
 import pytest
 from confluent_kafka.admin import AdminClient
 
-from support.clients import BY_NAME
+from support.workloads.clients import BY_NAME
 from support.cluster import BROKERS
 
 

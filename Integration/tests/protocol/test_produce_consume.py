@@ -7,8 +7,8 @@ import confluent_kafka
 import kafka
 import pytest
 
-from support.clients import BY_NAME, CLIENTS
-from support.records import START
+from support.workloads.clients import BY_NAME, CLIENTS
+from support.workloads.records import START
 
 ACKS = ["all", "1", "0"]
 CODECS = ["none", "gzip", "snappy", "lz4", "zstd"]

@@ -8,9 +8,9 @@ import pytest
 from kafka.record import MemoryRecords
 
 from support.cluster import Cluster
-from support.messages import ask as ask_broker
-from support.share_protocol import ask
-from support.share_starts import configure, set_start
+from support.protocol.messages import ask as ask_broker
+from support.protocol.share_protocol import ask
+from support.protocol.share_starts import configure, set_start
 from support.waiting import until
 
 ACCEPT, RELEASE = 1, 2

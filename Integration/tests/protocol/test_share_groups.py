@@ -8,13 +8,13 @@ import confluent_kafka
 import pytest
 from confluent_kafka import AcknowledgeType
 
-from support.apache_kafka import started_on_copy
+from support.services.apache_kafka import started_on_copy
 from support.cluster import Cluster
-from support.kafka_tools import KafkaTools
-from support.messages import ask
-from support.share_starts import set_start
+from support.services.kafka_tools import KafkaTools
+from support.protocol.messages import ask
+from support.protocol.share_starts import set_start
 from support.waiting import until
-from support.workers import Worker, accept, configure_group
+from support.workloads.workers import Worker, accept, configure_group
 
 pytestmark = pytest.mark.embedded_only
 

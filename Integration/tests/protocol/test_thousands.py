@@ -5,7 +5,7 @@ import struct
 
 import pytest
 
-from support.frames import FETCH, PRODUCE, array, byte_string, record_batch, string
+from support.protocol.frames import FETCH, PRODUCE, array, byte_string, record_batch, string
 from support.waiting import until
 from test_group_limits import serving_coordinator
 from test_hostile_clients import count, nobody_waits, page

@@ -6,10 +6,10 @@ import copy
 
 import pytest
 
-from support import frames
-from support.frames import NONE
-from support.messages import ask
-from support.transactions import (
+from support.protocol import frames
+from support.protocol.frames import NONE
+from support.protocol.messages import ask
+from support.protocol.transactions import (
     INVALID_PRODUCER_EPOCH,
     INVALID_PRODUCER_ID_MAPPING,
     INVALID_TRANSACTION_TIMEOUT,

@@ -9,10 +9,10 @@ import confluent_kafka
 import kafka
 import pytest
 
-from support import frames
+from support.protocol import frames
 from support.cluster import BROKERS
-from support.messages import ask
-from support.transactions import ManualProducer, coordinator, read_committed
+from support.protocol.messages import ask
+from support.protocol.transactions import ManualProducer, coordinator, read_committed
 from support.waiting import until
 
 PLAN = [(b"first", True), (b"aborted", False), (b"second", True)]

@@ -8,11 +8,11 @@ import pytest
 
 from releases.stored import contains
 from releases.stored_bucket import PROPERTIES, TOPICS, await_backup, contents, output, unpack
-from support import bucket as store
+from support.services import bucket as store
 from support.cluster import Cluster
 from support.paths import ROOT
 from support.regions import write
-from support.transactions import read_committed
+from support.protocol.transactions import read_committed
 from support.waiting import until
 
 pytestmark = [

@@ -7,10 +7,10 @@ import pytest
 
 from releases.stored_node import JOBS, NEWEST, PROPERTIES
 from support.cluster import Cluster
-from support.disk_search import places
+from support.platform.disk_search import places
 from support.paths import ROOT
-from support.transactions import read_committed
-from support.workers import Worker, accept
+from support.protocol.transactions import read_committed
+from support.workloads.workers import Worker, accept
 
 pytestmark = pytest.mark.embedded_only
 ARCHIVES = sorted((ROOT / "Integration" / "recorded").glob("*/node.tar.xz"))

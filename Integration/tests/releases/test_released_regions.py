@@ -13,7 +13,7 @@ from releases.two_regions import PROTOCOLS, Regions, begin, copied, ledger, read
 from support.cluster import Cluster
 from support.paths import RELEASE, ROOT
 from support.ports import free_port
-from support.postgres import Postgres, address
+from support.services.postgres import Postgres, address
 from support.waiting import until
 
 ARCHIVES = sorted((ROOT / "Integration" / "recorded").glob("*/two-regions.tar.xz"))

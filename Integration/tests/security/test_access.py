@@ -11,12 +11,12 @@ import uuid
 import confluent_kafka
 import pytest
 
-from support import access_matrix as matrix
+from support.protocol import access_matrix as matrix
 from support.commands import run
-from support.frames import INVALID_REQUEST, Closed, Connection
-from support.messages import ask
+from support.protocol.frames import INVALID_REQUEST, Closed, Connection
+from support.protocol.messages import ask
 from support.paths import PROGRAM, ROOT
-from support.transactions import ManualProducer
+from support.protocol.transactions import ManualProducer
 from support.waiting import until
 
 RECORDED = ROOT / "Integration" / "recorded" / "access.json"

@@ -5,10 +5,10 @@ import time
 
 import pytest
 
-from support import metrics
+from support.monitoring import metrics
 from support.paths import PROGRAM
 from support.commands import run
-from support.tls import run as openssl
+from support.security.tls import run as openssl
 from support.waiting import until
 
 pytestmark = pytest.mark.embedded_only

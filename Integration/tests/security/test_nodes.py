@@ -9,10 +9,10 @@ import time
 import confluent_kafka
 import pytest
 
-from support.frames import Closed, Connection
+from support.protocol.frames import Closed, Connection
 from support.paths import ROOT
-from support.secure_brokers import SecureBrokers
-from support.tls import Authority
+from support.security.secure_brokers import SecureBrokers
+from support.security.tls import Authority
 from support.waiting import until
 
 pytestmark = pytest.mark.embedded_only

@@ -14,17 +14,17 @@ import time
 import confluent_kafka.admin
 import pytest
 
-from support import tls
+from support.security import tls
 from support.cluster import clean_environment
 from support.commands import ok, run
-from support.frames import Closed, Connection, byte_string, string
-from support.gateway import GatewayClient
-from support.kafka_tools import LIGHT_JVM
+from support.protocol.frames import Closed, Connection, byte_string, string
+from support.platform.gateway import GatewayClient
+from support.services.kafka_tools import LIGHT_JVM
 from support.paths import BROKER, PLATFORM, PROGRAM
 from support.ports import free_port
-from support.store_front import Reply, front
+from support.services.store_front import Reply, front
 from support.waiting import until
-from support.web_tokens import Key, Provider, encoded
+from support.security.web_tokens import Key, Provider, encoded
 
 pytestmark = pytest.mark.embedded_only
 

@@ -7,10 +7,10 @@ import pytest
 from confluent_kafka.admin import AdminClient, ScramMechanism, UserScramCredentialDeletion
 
 from support.commands import ok, run
-from support.gateway import GatewayClient, new_id
+from support.platform.gateway import GatewayClient, new_id
 from support.paths import PROGRAM
-from support.secure_brokers import SecureBrokers
-from support.tls import Authority
+from support.security.secure_brokers import SecureBrokers
+from support.security.tls import Authority
 from support.waiting import until
 
 pytestmark = pytest.mark.embedded_only

@@ -18,19 +18,19 @@ from collections.abc import Callable, Iterator
 
 import pytest
 
-from support import bucket as store
-from support import tls
+from support.services import bucket as store
+from support.security import tls
 from support.api import API
 from support.commands import ok, run
-from support.gateway import GatewayClient, post
+from support.platform.gateway import GatewayClient, post
 from support.nodes import Nodes
-from support.notifications import NotificationReceiver, new_secret
+from support.platform.notifications import NotificationReceiver, new_secret
 from support.paths import PLATFORM, PROGRAM
 from support.ports import free_port
-from support.relay import Relay
-from support.store_front import Reply, Request, front
+from support.faults.relay import Relay
+from support.services.store_front import Reply, Request, front
 from support.waiting import until
-from support.web_tokens import Key, Provider, encoded
+from support.security.web_tokens import Key, Provider, encoded
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 

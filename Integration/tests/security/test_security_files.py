@@ -11,9 +11,9 @@ import pytest
 from support.commands import ok, run
 from support.paths import BROKER, PROGRAM
 from support.ports import free_port
-from support.secure_brokers import SecureBrokers
-from support.tls import FRESH, Authority
-from support.tls import run as openssl
+from support.security.secure_brokers import SecureBrokers
+from support.security.tls import FRESH, Authority
+from support.security.tls import run as openssl
 from support.waiting import until
 
 pytestmark = pytest.mark.embedded_only

@@ -9,7 +9,7 @@ import subprocess
 import pytest
 
 from support.cluster import BROKERS, Cluster
-from support.frames import (
+from support.protocol.frames import (
     CREATE_TOPICS, INVALID_REQUEST, NONE, UNKNOWN_TOPIC_OR_PARTITION, Closed, Connection, array, compact_string,
     record_batch, string,
 )

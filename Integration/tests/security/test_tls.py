@@ -10,8 +10,8 @@ import pytest
 
 from support.commands import ok
 from support.paths import PROGRAM
-from support.secure_brokers import SecureBrokers
-from support.tls import Authority
+from support.security.secure_brokers import SecureBrokers
+from support.security.tls import Authority
 from support.waiting import until
 
 pytestmark = pytest.mark.embedded_only

@@ -13,19 +13,20 @@ import confluent_kafka
 import pytest
 from confluent_kafka.admin import AdminClient
 
-from support import apache_kafka, bucket as store, metrics
-from support.clients import CLIENTS, ConfluentKafka
+from support.monitoring import metrics
+from support.services import apache_kafka, bucket as store
+from support.workloads.clients import CLIENTS, ConfluentKafka
 from support.cluster import Cluster, clean_environment
 from support.commands import ok, run
-from support.disk_search import places
-from support.kafka_tools import LIGHT_JVM
-from support.messages import ask
+from support.platform.disk_search import places
+from support.services.kafka_tools import LIGHT_JVM
+from support.protocol.messages import ask
 from support.paths import BROKER, PROGRAM
-from support.postgres import Machine
-from support.records import START, Record
+from support.services.postgres import Machine
+from support.workloads.records import START, Record
 from support.regions import Member, committed, mirror, mirror_status, numbered, write
-from support.share_starts import accept, set_start
-from support.transactions import ManualProducer, read_committed
+from support.protocol.share_starts import accept, set_start
+from support.protocol.transactions import ManualProducer, read_committed
 from support.waiting import until
 
 pytestmark = [

@@ -9,13 +9,13 @@ import time
 
 import pytest
 
-from support import bucket as store
-from support.clients import ConfluentKafka
+from support.services import bucket as store
+from support.workloads.clients import ConfluentKafka
 from support.commands import ok, run
 from support.paths import PROGRAM, ROOT
 from support.ports import Ports
-from support.records import Record
-from support.transactions import read_committed
+from support.workloads.records import Record
+from support.protocol.transactions import read_committed
 from support.waiting import until
 
 pytestmark = [

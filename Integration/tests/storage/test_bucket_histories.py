@@ -9,14 +9,14 @@ import time
 import confluent_kafka
 import pytest
 
-from support import bucket as store
+from support.services import bucket as store
 from support.cluster import Cluster
 from support.commands import run
-from support.messages import ask
+from support.protocol.messages import ask
 from support.paths import PROGRAM
 from support.regions import Member, committed, numbered, write
-from support.share_starts import set_start, start_of
-from support.transactions import read_committed
+from support.protocol.share_starts import set_start, start_of
+from support.protocol.transactions import read_committed
 from support.waiting import until
 
 pytestmark = [

@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from support import bucket as store
+from support.services import bucket as store
 from support.commands import ok, run
 from support.paths import PROGRAM
 from support.waiting import until

@@ -7,13 +7,13 @@ from collections.abc import Iterator
 
 import pytest
 
-from support import apache_kafka
+from support.services import apache_kafka
 from support.cluster import Cluster, clean_environment
 from support.commands import ok
-from support.kafka_tools import LIGHT_JVM, KafkaTools
+from support.services.kafka_tools import LIGHT_JVM, KafkaTools
 from support.paths import PROGRAM
 from support.regions import numbered
-from support.transactions import read_committed
+from support.protocol.transactions import read_committed
 
 pytestmark = pytest.mark.embedded_only
 JOURNAL = "journal_of_streamsocial_do_not_delete"

@@ -11,7 +11,7 @@ import pytest
 from releases import stored
 from releases.build import Build
 from support.cluster import Cluster
-from support.frames import crc32c, record_batch
+from support.protocol.frames import crc32c, record_batch
 from support.paths import RELEASE, ROOT
 from support.waiting import until
 

@@ -9,14 +9,14 @@ import urllib.parse
 import pytest
 
 from releases.stored_bucket import await_backup
-from support import bucket as store
+from support.services import bucket as store
 from support.commands import ok, run
 from support.nodes import Nodes
 from support.paths import PROGRAM
-from support.postgres import Machine
+from support.services.postgres import Machine
 from support.regions import write
-from support.store_front import Reply, front
-from support.transactions import read_committed
+from support.services.store_front import Reply, front
+from support.protocol.transactions import read_committed
 from support.waiting import until
 
 pytestmark = [

@@ -10,10 +10,10 @@ import pytest
 
 from support.cluster import Cluster
 from support.commands import ok, run
-from support.disk_search import places
-from support.gateway import GatewayClient, post
+from support.platform.disk_search import places
+from support.platform.gateway import GatewayClient, post
 from support.paths import PROGRAM
-from support.power import CuttableDisk
+from support.faults.power import CuttableDisk
 from support.processes import Family
 from support.waiting import until
 

@@ -7,7 +7,7 @@ import subprocess
 from collections.abc import Iterator
 from typing import Any
 
-from .paths import PROGRAM
+from ..paths import PROGRAM
 from .report import TIMED_OUT, WRONG_EVENTS, Failure, TimedOut
 
 

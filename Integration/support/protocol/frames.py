@@ -7,7 +7,7 @@ import select
 import socket
 import struct
 
-from .records import START
+from ..workloads.records import START
 
 PRODUCE, FETCH, LIST_OFFSETS, METADATA, FIND_COORDINATOR, API_VERSIONS, CREATE_TOPICS = 0, 1, 2, 3, 10, 18, 19
 ELECT_LEADERS = 43

@@ -2,9 +2,9 @@
 
 import confluent_kafka.admin
 
-from .nodes import Nodes
-from .ports import free_port
-from .waiting import until
+from ..nodes import Nodes
+from ..ports import free_port
+from ..waiting import until
 
 PROPERTIES = """\
 cluster.id=zs_OPuowQV646xy5vBa1wg

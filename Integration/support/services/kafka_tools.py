@@ -3,7 +3,7 @@
 import pathlib
 import subprocess
 
-from .cluster import clean_environment
+from ..cluster import clean_environment
 
 # A JVM that lives for seconds gains nothing from its optimizing compiler.
 LIGHT_JVM = {"KAFKA_HEAP_OPTS": "-Xmx256M", "KAFKA_JVM_PERFORMANCE_OPTS": "-XX:+UseSerialGC -XX:TieredStopAtLevel=1"}

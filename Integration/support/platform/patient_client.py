@@ -4,7 +4,7 @@ import time
 from typing import Any
 
 from .gateway import GatewayClient
-from .waiting import until
+from ..waiting import until
 
 # After this time the gateway answers a request with `after`, even if the results lack the event.
 PATIENCE_SECONDS = 2

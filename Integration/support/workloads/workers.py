@@ -6,9 +6,9 @@ from typing import Self
 import confluent_kafka
 from confluent_kafka import AcknowledgeType, Message
 
-from .cluster import Cluster
-from .messages import ask
-from .waiting import until
+from ..cluster import Cluster
+from ..protocol.messages import ask
+from ..waiting import until
 
 GROUP_RESOURCE = 32
 

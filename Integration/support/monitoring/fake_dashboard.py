@@ -1,6 +1,6 @@
 """Replaces the dashboard's server: it serves the real page with stored scenes (scenes.py).
 
-To start it by hand: python3 -m support.fake_dashboard --scenario degraded --port 34000
+To start it by hand: python3 -m support.monitoring.fake_dashboard --scenario degraded --port 34000
 """
 
 import argparse
@@ -13,7 +13,7 @@ import urllib.parse
 
 from .scenes import Scene
 
-WEB = pathlib.Path(__file__).resolve().parents[2] / "Sources" / "Operations" / "Dashboard" / "Web"
+WEB = pathlib.Path(__file__).resolve().parents[3] / "Sources" / "Operations" / "Dashboard" / "Web"
 POLICY = "default-src 'self'; style-src 'self'; script-src 'self'; connect-src 'self'; img-src 'self' data:"
 TYPES = {".html": "text/html; charset=utf-8", ".css": "text/css", ".js": "text/javascript", ".svg": "image/svg+xml"}
 

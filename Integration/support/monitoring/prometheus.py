@@ -10,8 +10,8 @@ import urllib.request
 
 import yaml
 
-from .paths import ROOT
-from .waiting import until
+from ..paths import ROOT
+from ..waiting import until
 
 DEPLOY = ROOT / "deploy"
 # The names of metrics that exist only with a social platform.

@@ -8,10 +8,10 @@ import subprocess
 import tempfile
 from typing import Any
 
-from . import commands
-from .gateway import GatewayClient
-from .paths import PROGRAM
-from .waiting import until
+from .. import commands
+from ..platform.gateway import GatewayClient
+from ..paths import PROGRAM
+from ..waiting import until
 
 PASSWORD = "s3cret-word"
 # PostgreSQL refuses to run as root.

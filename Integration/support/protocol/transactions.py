@@ -7,9 +7,9 @@ from typing import Any
 import confluent_kafka
 
 from . import frames
-from .cluster import Cluster
+from ..cluster import Cluster
 from .messages import ask
-from .waiting import until
+from ..waiting import until
 
 INVALID_PRODUCER_EPOCH, INVALID_TXN_STATE, INVALID_PRODUCER_ID_MAPPING, INVALID_TRANSACTION_TIMEOUT = 47, 48, 49, 50
 OPERATION_NOT_ATTEMPTED, PRODUCER_FENCED, TRANSACTION_ABORTABLE = 55, 90, 120

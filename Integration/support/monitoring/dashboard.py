@@ -8,8 +8,8 @@ import urllib.request
 
 import confluent_kafka
 
-from .ports import free_port
-from .waiting import until
+from ..ports import free_port
+from ..waiting import until
 
 
 class Dashboard:

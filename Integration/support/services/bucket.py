@@ -11,10 +11,10 @@ import tempfile
 import urllib.parse
 from collections.abc import Iterator
 
-from .paths import ROOT
-from .ports import Ports, free_port
-from .processes import Family
-from .waiting import until
+from ..paths import ROOT
+from ..ports import Ports, free_port
+from ..processes import Family
+from ..waiting import until
 
 PROGRAM = ROOT / ".build" / "seaweedfs" / "bin" / "weed"
 MISSING = "SeaweedFS is not installed; `scripts/setup --bucket` installs it with micromamba"

@@ -6,8 +6,8 @@ from typing import Any
 
 import confluent_kafka
 
-from .cluster import Cluster
-from .waiting import until
+from ..cluster import Cluster
+from ..waiting import until
 
 
 class Group:

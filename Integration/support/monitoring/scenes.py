@@ -4,7 +4,7 @@ import copy
 import json
 from typing import Any
 
-from .paths import ROOT
+from ..paths import ROOT
 
 FOLDER = ROOT / "Integration" / "tests" / "monitoring" / "scenes"
 MARKUP = "<img src=x onerror=alert(1)><script>alert(2)</script>"

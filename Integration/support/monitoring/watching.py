@@ -6,8 +6,8 @@ import time
 
 from confluent_kafka import Consumer, KafkaError, KafkaException, TopicPartition
 
-from .cluster import Cluster
-from .waiting import until
+from ..cluster import Cluster
+from ..waiting import until
 
 
 def alert_settings(*settings):

@@ -9,8 +9,8 @@ from typing import Self
 
 import pytest
 
-from .processes import Family
-from .waiting import until
+from ..processes import Family
+from ..waiting import until
 
 
 class CuttableDisk:

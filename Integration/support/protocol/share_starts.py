@@ -3,9 +3,9 @@
 import confluent_kafka
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource
 
-from .cluster import Cluster
+from ..cluster import Cluster
 from .share_protocol import Message, ask
-from .waiting import until
+from ..waiting import until
 
 
 def ask_coordinator(cluster: Cluster, group: str, name: str, request: Message) -> Message:

@@ -4,11 +4,11 @@ import pathlib
 import signal
 import subprocess
 
-from .cluster import Cluster
-from .paths import PLATFORM
+from ..cluster import Cluster
+from ..paths import PLATFORM
 from .patient_client import PatientClient
-from .ports import free_port
-from .waiting import until
+from ..ports import free_port
+from ..waiting import until
 
 Word = str | pathlib.Path
 

@@ -6,7 +6,7 @@ import shutil
 
 from playwright.sync_api import expect, sync_playwright
 
-from .paths import ROOT
+from ..paths import ROOT
 
 SCREENSHOTS = ROOT / ".build" / "screenshots"
 # The headless shell builds no window for each page, and so needs half the processor time.

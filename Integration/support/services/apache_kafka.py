@@ -6,10 +6,10 @@ import shutil
 import subprocess
 from collections.abc import Iterable, Iterator
 
-from .cluster import Cluster, clean_environment
-from .commands import run
+from ..cluster import Cluster, clean_environment
+from ..commands import run
 from .kafka_tools import LIGHT_JVM
-from .waiting import until
+from ..waiting import until
 
 # Three JVMs that start on a busy machine answer each other slowly. With the timeouts of `up`, they hold one election
 # after the other, and fence each other.

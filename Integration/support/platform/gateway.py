@@ -6,7 +6,7 @@ import random
 import time
 import uuid
 
-from .api import API
+from ..api import API
 
 
 def new_id(at=None):

@@ -10,7 +10,7 @@ from typing import Any
 
 from . import frames
 from .messages import ask
-from .waiting import until
+from ..waiting import until
 
 OPERATOR, STRANGER = "127.0.0.1", "127.0.0.2"
 TOPIC, GROUP, CLUSTER, TRANSACTION, TOKEN, USER = 2, 3, 4, 5, 6, 7

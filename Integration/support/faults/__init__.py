@@ -1,0 +1,1 @@
+"""Fault injection: full disks, power failures and network partitions."""

@@ -1,0 +1,1 @@
+"""Load generators, resource usage and benchmark reports."""

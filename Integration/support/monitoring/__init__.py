@@ -1,0 +1,1 @@
+"""The dashboard, a browser, metrics and alert receivers."""

@@ -1,0 +1,1 @@
+"""Clients, processes and test data for the social platform."""

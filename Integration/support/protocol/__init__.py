@@ -1,0 +1,1 @@
+"""Raw Kafka requests, for cases that client libraries cannot produce."""

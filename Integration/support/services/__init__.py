@@ -1,0 +1,1 @@
+"""Third-party servers and tools: Apache Kafka, object stores and PostgreSQL."""

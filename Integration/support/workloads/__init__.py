@@ -1,0 +1,1 @@
+"""Producers and consumers built on third-party Kafka clients."""
