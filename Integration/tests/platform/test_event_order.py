@@ -6,8 +6,8 @@ import time
 import confluent_kafka
 import pytest
 
-from support.gateway import new_id, post
-from support.platform_processes import Consumer, Gateway
+from support.platform.gateway import new_id, post
+from support.platform.platform_processes import Consumer, Gateway
 from support.waiting import until
 
 
