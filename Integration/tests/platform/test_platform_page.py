@@ -743,3 +743,92 @@ def test_axe_finds_nothing_serious(browser, gateway, address, theme, size, user)
             page.goto(f"{address}#/{place}")
             expect(page.locator(f"#view {loaded}").first).to_be_visible()
             assert serious_violations(page) == [], place
+
+
+def test_a_tab_acts_as_the_user_that_it_shows(browser, gateway, address):
+    send(gateway, post(832, "Still here"))
+    with browser.page(f"{address}#/user/831", problems_allowed=True) as page:
+        act_as(page, 831)
+        expect(page.get_by_role("button", name="Delete account")).to_be_visible()
+        other = page.context.new_page()
+        other.goto(address)
+        act_as(other, 832)
+        expect(words(other)).to_have_text("Still here")
+        with page.context.expect_event("request", lambda request: request.method == "POST") as sent:
+            confirm(page, "Delete account")
+        assert sent.value.post_data_json["user_id"] == "831"
+
+
+def test_a_draft_belongs_to_its_author(browser, gateway, address):
+    with browser.page(address) as page:
+        act_as(page, 833)
+        page.fill("#text", "For my followers")
+        act_as(page, 834)
+        assert page.input_value("#text") == ""
+        page.reload()
+        act_as(page, 833)
+        expect(page.locator("#text")).to_have_value("For my followers")
+
+
+def test_the_profile_form_sends_only_what_was_changed(browser, gateway, address):
+    send(gateway, {"type": "profile", "user_id": 835, "name": "Full Name", "bio": "Two\r\nlines"})
+    with browser.page(f"{address}#/user/835") as page:
+        act_as(page, 835)
+        page.click(".profile summary")
+        page.get_by_label("Handle").fill("diarist")
+        send(gateway, {"type": "profile", "user_id": 835, "name": "Anonymous"})
+        expect(page.locator(".profile h2")).to_have_text("Anonymous")
+        page.get_by_role("button", name="Save").click()
+        expect(page.locator(".profile .handle")).to_have_text("@diarist")
+        profile = gateway.get("/v1/users/835")["user"]
+        assert (profile["name"], profile["bio"]) == ("Anonymous", "Two\r\nlines")
+
+
+def leave_unsent(page, event, days=0):
+    """Puts an event into the outbox, as if the page had been closed while it was offline."""
+    written = time.time() - days * 86_400
+    item = [f"outbox:{int(written * 1000)}", json.dumps({"id": new_id(written), **event})]
+    page.evaluate("item => localStorage.setItem(...item)", item)
+
+
+def test_an_expired_unlock_does_not_undo_a_later_lock(browser, gateway, address):
+    send(gateway, {"type": "lock", "user_id": 836})
+    with browser.page(address, problems_allowed=True) as page:
+        act_as(page, 836)
+        leave_unsent(page, {"type": "unlock", "user_id": 836}, days=9)
+        leave_unsent(page, post(836, "Written offline"), days=8)
+        page.reload()
+        expect(words(page)).to_have_text("Written offline")
+        assert gateway.get("/v1/users/836")["user"].get("locked")
+
+
+def test_unsent_actions_wait_while_another_user_is_logged_in(browser, gateway, address, scratch):
+    def login(user):
+        command = [PLATFORM, "token", "--user", str(user), "--data-dir", scratch]
+        return f"{address}?token={subprocess.check_output(command, text=True).strip()}"
+
+    with browser.page(login(838), problems_allowed=True) as page:
+        expect(page.locator("#me")).to_have_value("838")
+        leave_unsent(page, {"type": "lock", "user_id": 837})
+        write(page, "On a shared computer")
+        expect(words(page)).to_have_text("On a shared computer")
+        page.goto(login(837))
+        expect(page.locator("#audience")).to_have_text("Followers only")
+
+
+def test_a_dialog_closes_with_its_page(browser, gateway, address):
+    send(gateway, post(839, "Hello"))
+    with browser.page(address) as page:
+        page.goto(f"{address}#/user/839")
+        page.get_by_role("button", name="Suspend").click()
+        page.go_back()
+        expect(page.locator("#composer")).to_be_visible()
+        assert page.locator("dialog[open]").count() == 0
+
+
+@pytest.mark.parametrize("width, height", [(320, 568), (740, 340)])
+def test_the_header_fits_a_small_phone(browser, gateway, address, width, height):
+    with browser.page(address) as page:
+        page.set_viewport_size({"width": width, "height": height})
+        assert page.evaluate("document.documentElement.scrollWidth") <= width
+        assert page.locator("header").bounding_box()["height"] <= height

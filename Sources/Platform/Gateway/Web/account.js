@@ -50,7 +50,7 @@ export function accountButtons() {
   /** @param {string} type @param {object} [fields] */
   const change = (type, fields) => send({ type, user_id: me(), ...fields });
   const keep = make("input", { type: "checkbox", checked: true });
-  const choice = [make("label", {}, keep, " Keep my current followers"), make("p", { class: "hint" }, "Otherwise they become requests, which you answer under People.")];
+  const choice = [make("label", {}, keep, " Keep my current followers"), make("p", { class: "hint" }, "Otherwise they become requests, which you answer under People. Those whom you have accepted before stay.")];
   const lockEffect = "Only your followers will see your posts, and new ones need your approval. Your replies to public posts stay public.";
   const lock = withDialog("Make private", lockEffect, choice, () => change("lock", { keep_followers: keep.checked || undefined }));
   const unlock = withDialog("Make public", "Everybody will see all your posts and their replies, also the earlier ones.", [], () => change("unlock"));

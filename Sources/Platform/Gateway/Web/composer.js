@@ -25,6 +25,7 @@ const byID = (id) => /** @type {HTMLElement} */ (document.getElementById(id));
 const form = /** @type {HTMLFormElement} */ (byID("composer"));
 const { text, repliers, picture, alt } = form;
 const room = byID("room");
+const draftKey = () => `draft:${me()}`;
 
 /** @returns {Unsent[]} */
 const unsent = () => waiting().filter((event) => String(event.user_id) === me());
@@ -58,15 +59,26 @@ form.onsubmit = (/** @type {Event} */ event) => {
   if (!words) return;
   const attachments = picture.value && !picture.disabled ? [{ type: "image", url: picture.value, alt: alt.value }] : undefined;
   send({ type: "post", user_id: me(), text: words, attachments, repliers: repliers.value || undefined });
-  form.reset();
-  showPictureFields(false);
-  localStorage.removeItem("draft");
-  room.textContent = "";
+  localStorage.removeItem(draftKey());
+  loadDraft();
 };
 
-text.value = localStorage.getItem("draft") ?? "";
+/** Resets the form to the current user's draft. */
+export function loadDraft() {
+  form.reset();
+  showPictureFields(false);
+  room.textContent = "";
+  text.value = localStorage.getItem(draftKey()) ?? "";
+}
+
+// Release 0.5 stored one draft for all users.
+const sharedDraft = localStorage.getItem("draft");
+if (sharedDraft) localStorage.setItem(draftKey(), sharedDraft);
+localStorage.removeItem("draft");
+loadDraft();
+
 text.oninput = () => {
-  localStorage.setItem("draft", text.value);
+  localStorage.setItem(draftKey(), text.value);
   const left = text.maxLength - text.value.length;
   room.textContent = left < 200 ? `${left} left` : "";
 };
@@ -89,7 +101,7 @@ export function confirmPost(position = "") {
 function returnToComposer(event) {
   // A draft stays, and the text is stored before the outbox forgets it.
   text.value = [event.text, text.value].filter(Boolean).join("\n");
-  localStorage.setItem("draft", text.value);
+  localStorage.setItem(draftKey(), text.value);
   repliers.value = event.repliers ?? repliers.value;
   if (event.attachments) {
     picture.value = event.attachments[0].url;

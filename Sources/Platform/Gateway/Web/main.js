@@ -1,5 +1,5 @@
 import { askIfExists, Problem, query } from "./api.js";
-import { confirmPost, showAudience, showUnsent } from "./composer.js";
+import { confirmPost, loadDraft, showAudience, showUnsent } from "./composer.js";
 import { make, say, tellTimes } from "./dom.js";
 import { become, me } from "./me.js";
 import { moderation } from "./moderation.js";
@@ -23,6 +23,7 @@ let greeting;
 let isRoleKnown = false;
 
 function open() {
+  document.querySelector("dialog")?.close();
   const [path, search] = location.hash.slice(2).split("?");
   const [name, ...rest] = path.split("/");
   const make = Object.hasOwn(routes, name) ? routes[name] : pages.home;
@@ -62,6 +63,7 @@ function decoded(text) {
 /** Opens the page as this user. */
 function actAs(user) {
   become(user);
+  loadDraft();
   element("me").value = user;
   listen();
   open();

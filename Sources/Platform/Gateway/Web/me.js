@@ -11,10 +11,15 @@ const recent = new Map();
 const nameOf = ({ type, post_id: post, target_id: user }) => `${undoes[type] ?? type}:${post ?? user}`;
 const note = (event) => recent.set(nameOf(event), !undoes[event.type]);
 
+/** Each tab has its own user. A new tab begins with the one that was chosen last. */
+let current = sessionStorage.getItem("me") || localStorage.getItem("me") || "7";
+
 /** Always a string. To the gateway, "7" and 7 are the same user. */
-export const me = () => localStorage.getItem("me") || "7";
+export const me = () => current;
 
 export function become(user) {
+  current = String(user);
+  sessionStorage.setItem("me", user);
   localStorage.setItem("me", user);
   recent.clear();
   waiting().filter((event) => String(event.user_id) === me()).forEach(note);

@@ -6,6 +6,8 @@ import { adjustClock, eventID, now, timeOf } from "./ids.js";
 
 const PREFIX = "outbox:";
 const MAKES_POST = new Set(["post", "comment", "share"]);
+/** With a new id, any other event could undo what the user has done since on another device. */
+const NEVER_EXPIRES = new Set([...MAKES_POST, "delete", "account_deleted", "lock", "block", "remove_follower", "report", "view", "mark_read"]);
 /** The gateway accepts ids that are up to seven days old. A little earlier, we give an event a new one. */
 const OLDEST = 7 * 86_400_000 - 3_600_000;
 
@@ -55,12 +57,17 @@ let timer;
 let failures = 0;
 /** The new id of the last event that was sent again after `superseded`. */
 let repeated;
+/** Users whom the token is not valid for. Their events wait until they log in again. */
+const loggedOut = new Set();
+
+const next = () => waiting().find((event) => !event.refused && !loggedOut.has(String(event.user_id)));
 
 /** Sends all waiting events, one after the other, because order matters: for example follow, then unfollow. */
 export async function drain() {
   clearTimeout(timer);
   if (isSending) return;
   isSending = true;
+  loggedOut.clear();
   try {
     // Only one open page sends at a time, if the browser supports locks.
     await (navigator.locks ? navigator.locks.request(PREFIX, sendAll) : sendAll());
@@ -75,14 +82,15 @@ export async function drain() {
   }
   isSending = false;
   // An event may have come after the last look at the list.
-  if (!failures && waiting().some((one) => !one.refused)) drain();
+  if (!failures && next()) drain();
 }
 
 async function sendAll() {
-  for (let event; (event = waiting().find((one) => !one.refused)); ) {
+  for (let event; (event = next()); ) {
     try {
       if (!isOld(event)) succeed(event, await ask("events", event.type === "post" ? { ...event, repliers: undefined } : event));
       else if (MAKES_POST.has(event.type) && (await isThere(event))) succeed(event, { id: event.id });
+      else if (hasExpired(event)) refuse(event, new Problem(409, { message: `An action (${event.type}) could not be sent for a week. Repeat it if you still want it.` }));
       // It is not in the log, or it creates no post and can be repeated without harm.
       else change(event.id, { id: eventID() });
     } catch (problem) {
@@ -97,6 +105,8 @@ async function sendAll() {
         // With the corrected clock, the event may be old; the next round handles that. Otherwise its id was in the future, so
         // the gateway never accepted it.
         if (!isOld(event)) change(event.id, { id: eventID() });
+      } else if (problem.status === 403 && problem.user && String(problem.user) !== String(event.user_id)) {
+        loggedOut.add(String(event.user_id));
       } else if (!(problem instanceof Problem) || isTemporary(problem)) throw problem;
       else refuse(event, problem);
     }
@@ -104,6 +114,8 @@ async function sendAll() {
 }
 
 const isOld = ({ id }) => now() - timeOf(id) > OLDEST;
+// The key has the browser's time, so a wrong clock does not expire a new event.
+const hasExpired = ({ id, type }) => !NEVER_EXPIRES.has(type) && Date.now() - parseInt(keyOf(id)?.slice(PREFIX.length)) > OLDEST;
 const isTemporary = ({ status }) => status === 0 || status === 401 || status === 429 || status >= 500;
 
 function succeed(event, kept) {

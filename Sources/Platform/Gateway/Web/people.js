@@ -38,18 +38,27 @@ function bond(kind, user, told = false) {
 /** @param {User} user @param {unknown} below @param {unknown} [button] */
 const row = (user, below, button) => make("li", {}, face(user), make("div", {}, person(user), make("small", {}, below)), button);
 
-/**
- * A form for the user's own profile.
- * @param {Record<string, string | null>} profile
- */
-function profileForm(profile) {
+/** A form for the user's own profile. It sends only the edited fields, because another device may have changed the others. */
+function profileForm() {
   const parts = { name: "Name", handle: "Handle", picture: "Address of your picture", bio: "About you" };
-  const fields = Object.keys(parts).map((name) => make("input", { name, dir: "auto", value: profile[name], maxlength: name === "name" || name === "handle" ? 40 : 1000 }));
+  const fields = Object.keys(parts).map((name) => make(name === "bio" ? "textarea" : "input", { name, dir: "auto", maxlength: name === "name" || name === "handle" ? 40 : 1000 }));
   const form = make("form", {}, Object.values(parts).map((label, index) => make("label", {}, label, fields[index])), make("button", { class: "primary" }, "Save"));
   const details = make("details", {}, make("summary", {}, "Change your profile"), form);
+  /** @type {Record<string, string>} */
+  const stored = {};
+  const isEdited = (/** @type {HTMLInputElement} */ field) => field.value !== (stored[field.name] ?? "");
+  details.update = (/** @type {Record<string, string | null>} */ profile) => {
+    for (const field of fields) {
+      const value = (profile[field.name] ?? "").replace(/\r\n?/g, "\n");
+      if (!isEdited(field)) field.value = value;
+      stored[field.name] = value;
+    }
+  };
   form.onsubmit = (/** @type {Event} */ event) => {
     event.preventDefault();
-    send({ type: "profile", user_id: me(), ...Object.fromEntries(fields.map((field) => [field.name, field.value.trim()])) });
+    const edited = fields.filter(isEdited);
+    for (const field of edited) field.value = field.value.trim();
+    if (edited.length) send({ type: "profile", user_id: me(), ...Object.fromEntries(edited.map((field) => [field.name, field.value])) });
     details.open = false;
   };
   return details;
@@ -66,6 +75,7 @@ export function user([id = "", part], parameters) {
   const about = make("div");
   const does = make("div", { class: "buttons", hidden: true }, buttons);
   const head = make("section", { class: "card profile" }, about, does);
+  const form = profileForm();
   const account = accountButtons();
   const remover = (/** @type {User} */ follower) => isMe && removeFollowerButton(follower);
   function list() {
@@ -91,9 +101,10 @@ export function user([id = "", part], parameters) {
       buttons[0].needsConsent = profile.locked && !profile.followed;
       buttons[0].hidden = profile.blocked;
     }
+    form.update(profile);
     account.update(Boolean(profile.locked));
     [profile.followed || Boolean(profile.requested), profile.muted, profile.blocked].forEach((told, index) => buttons[index]?.update(told));
-    if (isMe && !does.firstChild) does.append(profileForm(profile), account);
+    if (isMe && !does.firstChild) does.append(form, account);
     if (!isMe && does.children.length === buttons.length) {
       does.append(withReason("report", { target_id: id }), role.isModerator ? withReason("suspend", { target_id: id }) : "");
     }
