@@ -40,6 +40,8 @@ class Cluster:
 
     With `kafka_metrics=False`, Apache Kafka runs without the agent for its metrics. Otherwise each `status` makes the
     JVMs build their pages, which takes seconds of processor time, and on a busy machine keeps them from being healthy.
+
+    Unacknowledged data loss fails `wait_until_healthy`. A test that causes it on purpose sets `tolerates_loss`.
     """
 
     def __init__(
@@ -58,6 +60,7 @@ class Cluster:
         port: int | None = None,
         kafka_metrics: bool = True,
         sync: bool = False,
+        tolerates_loss: bool = False,
     ) -> None:
         self.program = pathlib.Path(program)
         self.engine = engine
@@ -76,6 +79,7 @@ class Cluster:
         self.environment = {**(environment or {}), **self.family.mark}
         self.kafka_metrics = kafka_metrics
         self.sync = sync
+        self.tolerates_loss = tolerates_loss
 
     def __enter__(self) -> Self:
         try:
@@ -171,8 +175,13 @@ class Cluster:
     def wait_until_healthy(self, limit=90):
         """Waits until every broker runs and every replica is in sync. A mirror may still be in trouble."""
         pause = {"every": 2 if self.kafka_metrics else 0.5} if self.engine == "kafka" else {}
+
+        def healthy_status():
+            status = self.status()
+            return is_whole(status, self.tolerates_loss) and status
+
         try:
-            return until(lambda: is_whole(status := self.status()) and status, limit, "the cluster is healthy", **pause)
+            return until(healthy_status, limit, "the cluster is healthy", **pause)
         except AssertionError as timeout:
             if not isinstance(timeout, CommandFailed):
                 timeout.add_note(self.status()["sentence"])
@@ -302,8 +311,10 @@ def kafka_without_agent(folder: pathlib.Path) -> pathlib.Path:
     return folder.absolute()
 
 
-def is_whole(status: Mapping[str, Any]) -> bool:
-    """Whether the cluster is healthy, or only a mirror or unacknowledged data loss degrades it."""
+def is_whole(status: Mapping[str, Any], tolerates_loss: bool) -> bool:
+    """Whether the cluster is healthy, or only a mirror or tolerated data loss degrades it."""
+    if status.get("data_loss") and not tolerates_loss:
+        return False
     tolerated = ("mirror ", "records are lost")
     if status["verdict"] != "degraded" or not any(reason.startswith(tolerated) for reason in status["reasons"]):
         return status["verdict"] == "healthy"
