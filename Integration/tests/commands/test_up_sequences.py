@@ -1,23 +1,22 @@
 """A model-based test of `up`: random sequences of real commands and accidents never lose a record silently.
 
-UP_SEQUENCES sets the number of sequences, and UP_SEED chooses other ones. A failure prints its steps.
+Each seed is one sequence and one test. UP_SEED is the first seed, and UP_SEQUENCES their number. A failure prints its
+steps, and `UP_SEED=17 UP_SEQUENCES=1` repeats them.
 """
 
+import contextlib
 import copy
 import dataclasses
 import json
 import os
 import pathlib
+import random
 import shutil
 import signal
-import sys
 import tempfile
 import time
 
-import hypothesis
 import pytest
-from hypothesis import strategies
-from hypothesis.stateful import RuleBasedStateMachine, initialize, precondition, rule, run_state_machine_as_test
 
 from releases.stored_bucket import await_backup
 from support.services import bucket as store
@@ -35,8 +34,7 @@ pytestmark = [
     pytest.mark.skipif(not store.MINIO.exists(), reason=f"skipped: {store.MINIO_MISSING}"),
 ]
 SEQUENCES, SEED = int(os.environ.get("UP_SEQUENCES", 3)), int(os.environ.get("UP_SEED", 1))
-# Each test has only a few, so that it ends within pytest's timeout, and several can run in parallel.
-SEQUENCES_PER_TEST = 5
+STEPS = 6
 PROPERTIES = {
     # The records are a month old, so they depend on this.
     "log.retention.ms": "-1",
@@ -45,9 +43,6 @@ PROPERTIES = {
     "streamsocial.backup.interval.ms": "500",
 }
 VARIED = ["message.max.bytes", "log.segment.bytes"]
-CHANGES = strategies.dictionaries(
-    strategies.sampled_from(VARIED), strategies.sampled_from(["2000000", "3000000", None])
-)
 
 
 @dataclasses.dataclass
@@ -69,42 +64,44 @@ def as_options(changes):
     return [word for pair in pairs for word in pair]
 
 
-class Operator(RuleBasedStateMachine):
-    """Each rule first starts or stops the cluster as it needs, and each start compares the cluster with the model."""
+class Operator:
+    """Each step first starts or stops the cluster as it needs, and each start compares the cluster with the model."""
 
-    def __init__(self, scratch, buckets):
-        super().__init__()
-        self.folder = pathlib.Path(tempfile.mkdtemp(dir=scratch))
-        self.buckets = buckets
-        self.cluster = self.bucket = self.archive = None
+    def __init__(self, folder, brokers, bucket):
+        self.folder = folder
+        self.bucket = bucket
+        self.archive = None
         self.is_running = False
-
-    @initialize(brokers=strategies.sampled_from([1, 1, 1, 3]), has_bucket=strategies.booleans())
-    def create(self, brokers, has_bucket):
         self.cluster = Cluster(self.new_place(), brokers=brokers)
         self.model = Model(dict(PROPERTIES))
-        if has_bucket:
-            self.bucket = next(self.buckets)
+        if bucket:
             self.model.properties |= dict(line.split("=", 1) for line in self.bucket.properties())
+
+    def close(self):
+        self.cluster.family.end()
+        self.cluster.ports.release()
+
+    def possible_steps(self, draw):
+        """Each step with its arguments. They depend only on the model, so a seed always gives the same sequence."""
+        changes = {name: draw.choice(["2000000", "3000000", None]) for name in VARIED if draw.random() < 0.5}
+        for step in (self.write, self.down, self.up_is_refused, self.move, self.copy, self.unmount_disks):
+            yield step, {}
+        yield self.restart, {"changes": changes}
+        yield self.kill, {"victim": draw.choice(["broker", "supervisor", "all"])}
+        if self.bucket:
+            yield self.restore_from_bucket, {"loses_machine": draw.random() < 0.5}
+        elif self.archive:
+            yield self.restore_archive_without_down, {}
+        if len(self.cluster.founders) == 1:
+            yield self.corrupt_a_record, {"is_last": draw.random() < 0.5}
+            if not self.model.has_erased:
+                yield self.erase, {}
+
+    def create(self):
         self.up(*self.founding_options())
         self.command("topics", "create", "posts", "--partitions", 1)
         self.write()
 
-    def teardown(self):
-        if not self.cluster:
-            return
-        try:
-            if not sys.exception():
-                if self.is_running:
-                    self.check()
-                self.start()
-                self.cluster.family.end()
-                shutil.rmtree(self.folder)
-        finally:
-            self.cluster.family.end()
-            self.cluster.ports.release()
-
-    @rule()
     def write(self):
         self.start()
         value = f"record-{len(self.model.records):03}"
@@ -112,27 +109,24 @@ class Operator(RuleBasedStateMachine):
         ok(PROGRAM, "produce", "posts", "--data-dir", self.cluster.directory, given=line + "\n")
         self.model.records.append(value)
 
-    @rule()
     def down(self):
         self.command("down")
         self.await_end()
 
-    @rule(changes=CHANGES)
     def restart(self, changes):
         self.down()
         self.model.properties = {name: value for name, value in (self.model.properties | changes).items() if value}
         self.start(*as_options(changes))
 
-    @rule()
     def up_is_refused(self):
         said = self.command("up", "--detach", *as_options({"log.retention.ms": "soon"}), code=1).stderr
         assert ("already running" if self.is_running else "not saved") in said
 
-    @rule(victim=strategies.sampled_from(["broker", "supervisor", "all"]))
     def kill(self, victim):
         self.write()
         if victim == "broker":
             self.command("kill", 1)
+            self.cluster.tolerates_loss = bool(self.model.at_risk)
             self.cluster.wait_until_healthy()
             return
         if victim == "supervisor":
@@ -141,8 +135,6 @@ class Operator(RuleBasedStateMachine):
             self.cluster.family.end()
         self.await_end()
 
-    @precondition(lambda self: len(self.cluster.founders) == 1)
-    @rule(is_last=strategies.booleans())
     def corrupt_a_record(self, is_last):
         self.write()
         offset = len(self.model.records) - 1
@@ -155,14 +147,12 @@ class Operator(RuleBasedStateMachine):
         self.model.at_risk.add(offset)
         self.start()
 
-    @rule()
     def move(self):
         old = self.cluster.directory
         self.cluster.directory = old.rename(self.new_place())
         self.await_end()
         assert not old.exists()
 
-    @rule()
     def copy(self):
         """Continues on a copy, and keeps the original as an archive."""
         if self.is_running:
@@ -172,8 +162,6 @@ class Operator(RuleBasedStateMachine):
         self.cluster.directory = shutil.copytree(self.cluster.directory, self.new_place(), ignore=without_sockets)
         self.claim_bucket()
 
-    @precondition(lambda self: self.archive and not self.bucket)
-    @rule()
     def restore_archive_without_down(self):
         self.write()
         (directory, model), place = self.archive, self.cluster.directory
@@ -182,7 +170,6 @@ class Operator(RuleBasedStateMachine):
         self.model = model
         self.await_end()
 
-    @rule()
     def unmount_disks(self):
         self.down()
         disks = {place: place.rename(self.new_place()) for place in self.log_directories()}
@@ -190,8 +177,6 @@ class Operator(RuleBasedStateMachine):
         for place, disk in disks.items():
             disk.rename(place)
 
-    @precondition(lambda self: self.bucket)
-    @rule(loses_machine=strategies.booleans())
     def restore_from_bucket(self, loses_machine):
         self.write()
         await_backup(self.cluster)
@@ -202,8 +187,6 @@ class Operator(RuleBasedStateMachine):
         self.command("restore", *(self.founding_options() if loses_machine else []))
         self.start()
 
-    @precondition(lambda self: not self.model.has_erased and len(self.cluster.founders) == 1)
-    @rule()
     def erase(self):
         self.down()
         self.up(gateway_port=self.cluster.ports.gateway)
@@ -285,18 +268,18 @@ def buckets():
         yield buckets
 
 
-@pytest.mark.parametrize("first", range(0, SEQUENCES, SEQUENCES_PER_TEST))
-def test_no_sequence_loses_a_record_silently(first, tmp_path, buckets):
-    hypothesis.configuration.set_hypothesis_home_dir(tmp_path / "hypothesis")
-    settings = hypothesis.settings(
-        # Hypothesis begins with the same minimal sequence for every seed, so that one does not count.
-        max_examples=min(SEQUENCES_PER_TEST, SEQUENCES - first) + 1,
-        stateful_step_count=7,
-        phases=[hypothesis.Phase.generate],
-        suppress_health_check=list(hypothesis.HealthCheck),
-        verbosity=hypothesis.Verbosity.verbose,
-        deadline=None,
-        database=None,
-    )
-    operator = hypothesis.seed(f"{SEED}-{first}")(lambda: Operator(tmp_path, buckets))
-    run_state_machine_as_test(operator, settings=settings)
+@pytest.mark.parametrize("seed", range(SEED, SEED + SEQUENCES))
+def test_no_sequence_loses_a_record_silently(seed, tmp_path, buckets):
+    draw = random.Random(seed)
+    brokers, has_bucket = draw.choice([1, 1, 1, 3]), draw.random() < 0.5
+    print(f"{brokers=} {has_bucket=} in {tmp_path}")
+    with contextlib.closing(Operator(tmp_path, brokers, next(buckets) if has_bucket else None)) as operator:
+        operator.create()
+        for _ in range(STEPS):
+            step, arguments = draw.choice(list(operator.possible_steps(draw)))
+            print(time.strftime("%T"), step.__name__, arguments)
+            step(**arguments)
+        if operator.is_running:
+            operator.check()
+        operator.start()
+    shutil.rmtree(tmp_path)
