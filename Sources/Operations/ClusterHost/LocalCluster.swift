@@ -78,11 +78,10 @@ public final class LocalCluster: LocalService {
     let firstStart = FirstStart(of: options)
     try firstStart.begin()
     try firstStart.requireData()
-    let file = OptionsFile(of: options)
-    let previous = try file.read()
+    let previous = try OptionsFile(of: options).read()
     let saved = options.savedOptions ?? previous
     // Saved first, so that no record is acknowledged under settings that a crash would lose.
-    try file.write(saved)
+    try save(saved)
     state.withLock { $0.lock = lock }
     do throws(ClusterError) {
       try await launchNodes()
@@ -94,11 +93,16 @@ public final class LocalCluster: LocalService {
     }
   }
 
+  private func save(_ saved: SavedOptions) throws(ClusterError) {
+    let generation = try OptionsFile(of: options).write(saved)
+    layout.withLock { $0.optionsGeneration = generation }
+  }
+
   /// Keeps an invalid option from breaking the next start, and the commands that read `server.properties`.
   private func rollBack(to previous: SavedOptions) async {
     let nodes = options.nodes.compactMap { managed($0.id) }
     await ManagedProcess.end(nodes)
-    guard directoryError == nil, (try? OptionsFile(of: options).write(previous)) != nil else { return }
+    guard directoryError == nil, (try? save(previous)) != nil else { return }
     layout.withLock { $0.brokerProperties = previous.brokerProperties }
     if FirstStart(of: options).hasData { for node in nodes { try? await node.program.prepare() } }
   }
@@ -123,18 +127,18 @@ public final class LocalCluster: LocalService {
   package func writeSettings() async throws(ClusterError) -> [String] {
     let lock = try self.directory.lock()
     defer { withExtendedLifetime(lock) {} }
-    let (directory, options) = (ClusterDirectory(options.dataDirectory), options)
+    let directory = ClusterDirectory(options.dataDirectory)
     try directory.checkOwner(options)
     let firstStart = FirstStart(of: options)
     try firstStart.begin()
     var saved = options.savedOptions ?? SavedOptions()
     if !firstStart.hasData { saved.set(extraProperties.map { .init($0.withAbsolutePath) }) }
-    try OptionsFile(of: options).write(saved)
+    try save(saved)
     let security = isSecure ? try ClusterSecurity.prepare(options, say: { _ in }) : nil
     let clusterID = try directory.claim(for: options, servesMetrics: launcher.servesMetrics(options))
     for node in options.nodes {
       try await BrokerProgram(
-        id: node.id, clusterID: clusterID, currentOptions: { options }, launcher: launcher, security: security
+        id: node.id, clusterID: clusterID, currentOptions: { self.options }, launcher: launcher, security: security
       ) { false }.writeSettings()
     }
     return options.nodes.map { "\(options.directory(of: $0.id))/server.properties" }

@@ -36,6 +36,18 @@ private func cluster(in directory: TemporaryDirectory) throws -> ClusterOptions 
   #expect(throws: ClusterError.self) { try file.read() }
 }
 
+@Test(arguments: ["options.json", "options.json.copy"])
+func savedOptionsComeFromTheNewerFile(stale: String) throws {
+  let directory = try TemporaryDirectory()
+  let file = OptionsFile(of: try cluster(in: directory))
+  try file.write(properties("log.retention.ms=1000"))
+  let old = try directory.text(stale)
+  let generation = try file.write(properties("log.retention.ms=-1"))
+  try LocalFiles.write(old, to: "\(directory.path)/\(stale)")
+  #expect(try file.read() == properties("log.retention.ms=-1"))
+  #expect(try file.write(file.read()) == generation)
+}
+
 @Test func savedOptionsFollowACopiedDirectory() throws {
   let directories = [try TemporaryDirectory(), try TemporaryDirectory()]
   let old = try cluster(in: directories[0])

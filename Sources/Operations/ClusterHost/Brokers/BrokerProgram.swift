@@ -29,7 +29,8 @@ struct BrokerProgram: ManagedProgram {
       CommonProperties.of(id, options) + SyncChoice.properties(options)
       + launcher.properties(of: id, clusterID: clusterID, options)
       + (try security?.properties(of: id, options) ?? []) + options.brokerProperties
-    try LocalFiles.write(LastStart.header + CommonProperties.text(properties), to: "\(directory)/server.properties")
+    let header = LastStart.header(generation: options.optionsGeneration)
+    try LocalFiles.write(header + CommonProperties.text(properties), to: "\(directory)/server.properties")
     try await launcher.format(id, clusterID: clusterID, options)
   }
 

@@ -2,8 +2,10 @@ import Primitives
 
 /// Recovers the `--broker-property` options of a cluster's last start from the nodes' `server.properties`.
 struct LastStart {
-  /// The first line of `server.properties`. Releases up to 0.5, which saved no options, did not write it.
-  static let header = "# Generated at each start. To change a line, use `streamsocial up --broker-property`.\n"
+  /// The start of `server.properties`. Releases up to 0.5, which saved no options, did not write it.
+  static func header(generation: Int) -> String { "\(notice)# Generation of options.json: \(generation)\n" }
+
+  private static let notice = "# Generated at each start. To change a line, use `streamsocial up --broker-property`.\n"
 
   private let cluster: ClusterOptions
   private let files: [(node: Int32, text: String)]
@@ -19,7 +21,13 @@ struct LastStart {
       .filter { PropertiesFile($0.text)["node.id"] != nil }
   }
 
-  var isOfEarlierRelease: Bool { !files.contains { $0.text.hasPrefix(Self.header) } }
+  var isOfEarlierRelease: Bool { !files.contains { $0.text.hasPrefix(Self.notice) } }
+
+  /// The generation of the options that all nodes have reached. It is 0 if none is recorded.
+  var generation: Int {
+    files.compactMap { $0.text.firstMatch(of: /# Generation of options\.json: (\d{1,15})/).flatMap { Int($0.1) } }
+      .min() ?? 0
+  }
 
   /// An option applies to all nodes, so a line that only a minority has is an edit or corruption.
   var userProperties: [SavedOptions.Entry] {

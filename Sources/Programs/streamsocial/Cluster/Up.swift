@@ -62,6 +62,7 @@ enum Up {
   }
 
   private static func start(_ given: ClusterOptions, _ settings: UpOptions) async throws -> ExitCode {
+    try settings.requireComplete()
     var options = given
     options.brokerProperties = []
     options.savedOptions = settings.current
@@ -98,6 +99,7 @@ enum Up {
 
   private static func report(_ settings: UpOptions, _ options: ClusterOptions) {
     for line in settings.report { Terminal.printError(line) }
+    guard !settings.previous.entries.contains(SavedOptions.lost) else { return }
     guard !OptionsFile(of: options).exists, LocalFiles.names(in: "\(options.dataDirectory)/platform") != nil else { return }
     say("the last start did not save the platform's options. If it had any, such as --erase or --tokens, give them once more")
   }

@@ -11,7 +11,7 @@ struct UpOptions {
   static let reset = Option.flag(
     "reset-options", help: "Remove all saved broker properties and options that this command does not repeat")
 
-  private static let ofPlatform = GatewayAccess.options + EraseCommand.platformOptions
+  static let ofPlatform = GatewayAccess.options + EraseCommand.platformOptions
   /// The options that are saved, besides the broker properties.
   private static let specs = ofPlatform + Alerting.options + [PlatformCommand.port.spec, DashboardHost.port.spec]
 
@@ -23,7 +23,7 @@ struct UpOptions {
   private(set) var current: SavedOptions
   /// The entries that the command line has.
   let given: [SavedOptions.Entry]
-  private let typed: Arguments
+  let typed: Arguments
 
   init(_ typed: Arguments, cluster: ClusterOptions) throws {
     self.typed = typed
@@ -35,10 +35,9 @@ struct UpOptions {
     previous = try OptionsFile(of: cluster).read()
     current = typed[Self.reset] ? SavedOptions() : previous
     for name in typed[Self.unset] { try remove(String(name.trimmingPrefix("--"))) }
-    // A saved flush rule would override --sync and --no-sync.
-    if try SharedOptions.chosenSync(typed) != nil { current.unset { $0.name.hasPrefix("log.flush.interval.") } }
+    let superseded = current.entries.filter(isSuperseded)
+    current.unset(where: superseded.contains)
     current.set(given)
-    if hasPlatform { try requireVariables() }
   }
 
   private var hasPlatform: Bool { current.value(of: PlatformCommand.port.spec.name).flatMap { Int($0) } != 0 }
@@ -48,7 +47,7 @@ struct UpOptions {
       throw UsageError("\(name) is both given and removed with --unset", path: typed.path)
     }
     // A known name need not be saved, so that the same command can run twice.
-    let known = previous.entries.map(\.name) + Self.specs.map(\.name) + Self.variables
+    let known = previous.entries.map(\.name) + Self.specs.map(\.name) + Self.variables + [SavedOptions.lost.name]
     guard known.contains(name) || BrokerSettings.table[name] != nil else {
       throw UsageError(
         "--unset takes the name of a saved broker property or option; got “\(name)”"
@@ -57,7 +56,19 @@ struct UpOptions {
     current.unset { $0.setting == SavedOptions.Entry(name).setting || $0.option == name }
   }
 
-  private func requireVariables() throws {
+  /// Throws if the start would silently lack something that the last one had.
+  func requireComplete() throws {
+    guard !current.entries.contains(SavedOptions.lost) else {
+      throw ClusterError(
+        .environment,
+        """
+        the saved options are lost: options.json and its copy in \(typed[SharedOptions.dataDirectory]) were deleted or \
+        replaced by older files. Only the broker properties can be recovered.
+        Run `up` with the options of the platform, the dashboard and the alerts, such as --tokens and --erase, and add \
+        --unset \(SavedOptions.lost.name)
+        """)
+    }
+    guard hasPlatform else { return }
     for entry in current.entries where entry.option == Self.variableOption && !given.contains(entry) {
       throw ClusterError(
         .environment,
