@@ -93,8 +93,38 @@ def test_only_the_users_properties_are_recovered_from_a_moved_secure_cluster(sta
     cluster.directory = cluster.directory.rename(cluster.directory.with_name("moved"))
     for file in cluster.directory.glob("options.json*"):
         file.unlink()
-    said = restart(cluster, *cluster.options)
+    said = restart(cluster, *cluster.options, "--unset", "lost-options")
     assert [line.split()[1] for line in said.splitlines() if line.startswith("  kept")] == own
+
+
+def test_stale_or_deleted_options_are_never_applied_silently(start_cluster):
+    cluster = start_cluster(brokers=1, properties=["log.retention.ms=1000000"], options=["--tokens", "always"])
+    files = sorted(cluster.directory.glob("options.json*"))
+    stale = files[0].read_text()
+    restart(cluster, *properties(FOREVER))
+    for file in files:
+        file.write_text(stale)
+        assert f"kept     {FOREVER}" in restart(cluster)
+
+    accept = [*cluster.options, "--unset", "lost-options"]
+    for lose in (lambda file: file.write_text(stale), pathlib.Path.unlink):
+        for file in files:
+            lose(file)
+        assert "--unset lost-options" in restart(cluster, *cluster.options, code=1)
+        assert "not saved" in restart(cluster, *accept, *properties("num.partitions=many"), code=1)
+        assert "--unset lost-options" in restart(cluster, *cluster.options, code=1)
+        assert f"kept     {FOREVER}" in restart(cluster, *accept)
+    assert "kept     --tokens always" in restart(cluster)
+
+
+def test_saved_options_give_way_to_conflicting_ones(start_cluster):
+    cluster = start_cluster(brokers=1, options=["--visitors", "--address", "127.0.0.2"])
+    said = restart(cluster, "--gateway-port", 0, "--tokens", "optional")
+    assert "removed  --visitors" in said and "removed  --address" in said
+    assert "removed  --tokens optional" in restart(cluster, "--gateway-port", 0, "--address", "127.0.0.2")
+    # The invalid period ends this start before it uses the default ports.
+    said = restart(cluster, "--allow-actions", "--erase", "--erase-within", "never", code=2)
+    assert "removed  --gateway-port 0" in said and "removed  --dashboard-port 0" in said
 
 
 @pytest.mark.long
@@ -170,6 +200,25 @@ def test_a_cluster_without_its_bucket_is_degraded_and_erasure_names_the_backup(s
     assert not bucket.holders(b"regretted")
     restart(cluster, "--gateway-port", 0, *properties("remote.log.storage.system.enable=false"))
     cluster.wait_until_healthy()
+
+
+@pytest.mark.long
+def test_erasure_names_a_former_bucket_until_it_is_forgotten(start_cluster, bucket):
+    old, new = f"{bucket.url}/old", f"{bucket.url}/new"
+    lines = [*bucket.properties(), f"streamsocial.remote.url={old}", QUICK_BACKUP, FEW_PARTITIONS]
+    cluster = start_cluster(brokers=1, platform=True, properties=lines)
+    gateway = GatewayClient(cluster.ports.gateway)
+    regretted = gateway.post(post(7, "regretted"))["post_id"]
+    await_backup(cluster)
+    restart(cluster, *properties(f"streamsocial.remote.url={new}"))
+    gateway.post({"type": "delete", "user_id": 7, "post_id": regretted})
+    until(lambda: gateway.ask("GET", f"/v1/posts/{regretted}")[0] == 404, 60, "the results have the deletion")
+    assert f"former bucket URL {old}/. " in at(cluster, "erase", "--now").stdout
+    assert {key.partition("/")[0] for key in bucket.holders(b"regretted")} == {"old"}
+
+    assert "not a former bucket" in at(cluster, "erase", "--forget-bucket", new, code=1).stderr
+    at(cluster, "erase", "--forget-bucket", old)
+    assert json.loads(at(cluster, "erase", "--now", "-o", "json").stdout)["former_buckets"] == []
 
 
 @pytest.mark.long

@@ -24,6 +24,8 @@ package struct Eraser: Sendable {
     package var buckets: [BucketReport] = []
     /// The addresses of the clusters that no longer use a bucket which may still have their backup.
     package var clustersWithDetachedBucket: [String] = []
+    /// The URLs of the buckets that were replaced by another one.
+    package var formerBuckets: [String] = []
 
     /// The addresses of the buckets in which the erased records stay as old versions.
     package var bucketsWithVersions: [String] {
@@ -37,6 +39,11 @@ package struct Eraser: Sendable {
         places.append(
           "in the bucket that the cluster at \(clustersWithDetachedBucket.joined(separator: " and ")) no longer uses. "
             + "If that backup still exists, delete it, or configure the bucket again and repeat the erasure")
+      }
+      if !formerBuckets.isEmpty {
+        places.append(
+          "in any backup that is left at the former bucket URL \(formerBuckets.joined(separator: " and ")). "
+            + "See docs/guides/erasure.md#former-buckets")
       }
       if !bucketsWithVersions.isEmpty {
         places.append(
@@ -90,7 +97,9 @@ package struct Eraser: Sendable {
       ledger: options.directory + "/import.db", gone: SocialReader(options.results).eachDeletedAccount)
     guard case .erased = report.outcome else { return report }
     report.buckets = try site.waitForDeletedFiles()
-    report.clustersWithDetachedBucket = try site.clustersWithDetachedBucket()
+    let former = try site.formerBuckets()
+    report.clustersWithDetachedBucket = former.filter(\.buckets.isDetached).map(\.servers)
+    report.formerBuckets = Set(former.flatMap(\.buckets.urls)).sorted()
     // An erasure may take hours.
     try site.checkDeadLetters()
     return report

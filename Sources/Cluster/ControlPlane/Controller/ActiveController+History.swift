@@ -19,7 +19,18 @@ extension ActiveController {
     // The end of a catalog of release 0.4 also counts the quorum's own records.
     lineage.beginTerm(draw.next(), at: lineage.isEmpty ? nextOffset : earlierEnd, isOfCopy: isOfCopy)
     let record = MetadataImage.config(.clusterDefault, Setting.streamsocialRemoteHistory.name, lineage.text)
-    append([record], at: now, into: &effects)
+    append([record] + recordsForBucketURL, at: now, into: &effects)
+  }
+
+  /// Records the bucket's URL, so that an erasure can name the backup after the cluster has moved to another bucket.
+  private var recordsForBucketURL: [MetadataRecord] {
+    let name = Setting.streamsocialRemoteUsedURLs.name
+    let used = SettingValue.items(image.configs[.clusterDefault]?[name] ?? "")
+    guard let url = configuration.bucketURL, url != used.last else { return [] }
+    var urls = used.filter { $0 != url } + [url]
+    // Kafka's limit for the value of a setting.
+    while urls.joined(separator: ",").utf8.count > Int16.max { urls.removeFirst() }
+    return [MetadataImage.config(.clusterDefault, name, urls.joined(separator: ","))]
   }
 
   /// The lowest producer id that this controller may give out. Another history may have used the next ones, and a new

@@ -55,6 +55,8 @@ public struct ControllerConfiguration: Sendable {
   var balancesLeaders: Bool
   /// `remote.log.storage.system.enable` and `streamsocial.remote.new.topics`.
   var (hasBucket, tiersNewTopics) = (false, false)
+  /// `streamsocial.remote.url`, normalized.
+  var bucketURL: String?
   /// The file's defaults for the settings of topics that concern tiers.
   var tierDefaults: [String: SettingValue] = [:]
   /// The end of this node's metadata at its start. Nil unless it has noticed that its files are a copy.
@@ -84,6 +86,7 @@ public struct ControllerConfiguration: Sendable {
     groupLimits = GroupSettingLimits(settings)
     deadLetterPrefix = settings.value(.deadLetterTopicNamePrefix)?.text ?? ""
     hasBucket = settings.flag(.remoteLogStorageSystemEnable)
+    if hasBucket { bucketURL = (try? BucketSettings(settings))?.url }
     // The metadata must grow, so that stamps in the bucket get ahead of a running disk's snapshot.
     if hasBucket { maxIdleInterval = min(maxIdleInterval, .seconds(1)) }
     tiersNewTopics = hasBucket && settings.flag(.streamsocialRemoteNewTopics)

@@ -146,22 +146,11 @@ package final class ClusterSite: ErasureSite {
     return reports
   }
 
-  /// The addresses of the clusters that once had a bucket, and have brokers without it now. No erasure reaches the
-  /// backup that these brokers have left there.
-  package func clustersWithDetachedBucket() throws -> [String] {
-    try ([cluster] + (isStandby ? [] : mirrors.all())).filter { holder in
-      try holder.ask { access in
-        do {
-          let settings = try access.catalog.settings(of: .cluster)
-          if settings[Setting.streamsocialRemoteHistory.name] == nil { return false }
-        } catch let error as QueryError where error.code == .invalidRequest || error.code == .clusterAuthorizationFailed
-        {
-          // A hosted service, or a mirror that another program fills, need not show these settings.
-          return false
-        }
-        return (access.reports.buckets()?.count ?? 0) < access.metadata.brokers.count
-      }
-    }.map(\.servers)
+  /// The former buckets of this cluster and of each mirror.
+  package func formerBuckets() throws -> [(servers: String, buckets: FormerBuckets)] {
+    try ([cluster] + (isStandby ? [] : mirrors.all())).map { holder in
+      (holder.servers, try holder.ask { try FormerBuckets(of: $0) })
+    }
   }
 
   /// Throws `CopiesSetAside`. It waits a little, because the folder of a replica that has just moved goes by itself.

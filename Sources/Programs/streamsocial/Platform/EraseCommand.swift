@@ -13,6 +13,8 @@ enum EraseCommand {
     "timeout", default: 900, help: "How long to wait for the brokers to remove old segments, or for another erasure")
   private static let forget = Option.text(
     "forget-mirror", "HOST:PORT,…", help: "Only remove the note of a mirror that is gone")
+  private static let forgetBucket = Option.text(
+    "forget-bucket", "URL", help: "Only stop reporting a former bucket, after you have deleted its backup")
 
   /// For `up` and `platform`.
   static let continuously = Option.flag(
@@ -44,7 +46,7 @@ enum EraseCommand {
       Without --now it does only the steps that are due, so run it every day. `platform --erase` does that for you.
       """,
     options: [now.spec, timeout.spec] + EraserOptions.specs + [
-      forget.spec, SharedOptions.bootstrapServers.spec, SharedOptions.output.spec,
+      forget.spec, forgetBucket.spec, SharedOptions.bootstrapServers.spec, SharedOptions.output.spec,
     ] + SharedOptions.platform,
     examples: [
       Example("streamsocial erase --now", "everything that was deleted so far"),
@@ -53,19 +55,30 @@ enum EraseCommand {
   ) { arguments in
     let results = try SharedOptions.results(arguments)
     let servers = try await PlatformWatch.servers(arguments)
+    if arguments.has(forget), arguments.has(forgetBucket) {
+      throw UsageError("give either --forget-mirror or --forget-bucket", path: arguments.path)
+    }
     if arguments.has(forget) {
       let mirror = arguments[forget]
       try await RemoteCluster(servers: servers, timeout: .seconds(30)).ask { try KnownMirrors.forget(mirror, at: $0) }
-      let text = "Erasure no longer waits for a mirror at \(arguments[forget])."
-      Terminal.print(
-        arguments[SharedOptions.output] == "json" ? JSON.object([("forgotten", arguments[forget].json)]).text() : text)
-      return .success
+      return confirm(forgotten: mirror, "Erasure no longer waits for a mirror at \(mirror).", arguments)
+    }
+    if arguments.has(forgetBucket) {
+      let url = arguments[forgetBucket]
+      try await RemoteCluster(servers: servers, timeout: .seconds(30)).ask { try FormerBuckets.forget(url, at: $0) }
+      return confirm(forgotten: url, "Erasure no longer reports the former bucket \(url)", arguments)
     }
     var options = try EraserOptions(
       arguments, servers: servers, results: results, dataDirectory: arguments[SharedOptions.dataDirectory])
     (options.isImmediate, options.periods.forDisks) = (arguments[now], Int64(arguments[timeout] * 1000))
     let report = try await run(options)
     Terminal.print(arguments[SharedOptions.output] == "json" ? json(report).text() : text(report, arguments))
+    return .success
+  }
+
+  private static func confirm(forgotten: String, _ text: String, _ arguments: Arguments) -> ExitCode {
+    let json: JSON = ["forgotten": forgotten.json]
+    Terminal.print(arguments[SharedOptions.output] == "json" ? json.text() : text)
     return .success
   }
 
@@ -121,6 +134,7 @@ enum EraseCommand {
       "standby": report.isStandby.json, "buckets_with_old_versions": report.bucketsWithVersions.json,
       "reports_with_evidence": report.reportsWithEvidence.json,
       "clusters_with_detached_bucket": report.clustersWithDetachedBucket.json,
+      "former_buckets": report.formerBuckets.json,
     ]
   }
 }
