@@ -313,7 +313,7 @@ def kafka_without_agent(folder: pathlib.Path) -> pathlib.Path:
 
 def is_whole(status: Mapping[str, Any], tolerates_loss: bool) -> bool:
     """Whether the cluster is healthy, or only a mirror or tolerated data loss degrades it."""
-    if status.get("data_loss") and not tolerates_loss:
+    if not tolerates_loss and any(reason.startswith("records are lost") for reason in status.get("reasons", ())):
         return False
     tolerated = ("mirror ", "records are lost")
     if status["verdict"] != "degraded" or not any(reason.startswith(tolerated) for reason in status["reasons"]):

@@ -69,7 +69,7 @@ def next_backup(cluster):
 
 
 def test_a_partition_continues_after_all_replicas_have_lost_their_end(start_cluster):
-    cluster = with_posts(start_cluster())
+    cluster = with_posts(start_cluster(tolerates_loss=True))
     cluster.down()
     for segment in cluster.directory.glob("broker-*/data/posts-0/*.log"):
         segment.unlink()
@@ -95,7 +95,7 @@ def test_a_corrupt_batch_is_repaired_from_the_backup(start_cluster, buckets):
 
 @needs_store
 def test_a_loss_survives_a_restart_and_a_restore(start_cluster, buckets):
-    cluster = with_posts(start_cluster(brokers=1))
+    cluster = with_posts(start_cluster(brokers=1, tolerates_loss=True))
     corrupt_the_second_record(cluster)
     assert read(cluster) == ["pay100", "pay300"]
     cluster.down()
