@@ -41,6 +41,8 @@ package struct TopicWriter {
     package var partition: Int32
     package var offset: Int64
     package var timestamp: Int64
+    /// Whether it is a dead-letter record that was written without its `__dlq.errors.*` headers, in order to fit.
+    package var isStripped = false
   }
 
   /// The largest size of a batch of several records, below the broker's usual limit of one megabyte.
@@ -80,16 +82,14 @@ package struct TopicWriter {
       let timestamp = record.timestamp ?? WallClock.milliseconds
       var batch = batches.removeValue(forKey: partition) ?? newBatch(for: partition)
       if !batch.places.isEmpty, batch.builder.uncompressedSize + record.mostBytes > batchBytes {
-        written += try await send(batch, to: partition)
+        written += try await send(batch, of: records, to: partition)
         batch = newBatch(for: partition)
       }
-      batch.places.append(Place(index: index, partition: partition, offset: 0, timestamp: timestamp))
-      batch.builder.append(
-        key: record.key, value: record.value, headers: record.headers.map { ($0.name, $0.value) }, timestamp: timestamp)
+      batch.append(record, at: Place(index: index, partition: partition, offset: 0, timestamp: timestamp))
       batches[partition] = batch
     }
     for (partition, batch) in batches.sorted(by: { $0.key < $1.key }) {
-      written += try await send(batch, to: partition)
+      written += try await send(batch, of: records, to: partition)
     }
     return written
   }
@@ -97,12 +97,56 @@ package struct TopicWriter {
   private struct Batch {
     var builder: RecordBatchBuilder
     var places: [Place] = []
+
+    mutating func append(_ record: Record, at place: Place) {
+      places.append(place)
+      builder.append(
+        key: record.key, value: record.value, headers: record.headers.map { ($0.name, $0.value) },
+        timestamp: place.timestamp)
+    }
   }
 
   private func newBatch(for partition: Int32) -> Batch {
     Batch(
       builder: RecordBatchBuilder(
         codec: codec, producerID: producer.id, producerEpoch: producer.epoch, baseSequence: sequences[partition] ?? 0))
+  }
+
+  /// Splits a batch that exceeds the topic's `max.message.bytes`, which a writer may not be authorized to read.
+  private mutating func send(_ batch: Batch, of records: [Record], to partition: Int32) async throws -> [Place] {
+    do {
+      return try await send(batch, to: partition)
+    } catch BrokerError.refused(.messageTooLarge, let message) {
+      let places = batch.places
+      guard places.count > 1 else {
+        if let written = try await sendOriginal(ofDeadLetter: records[places[0].index], at: places[0]) { return written }
+        throw BrokerError.refused(code: .messageTooLarge, message: message)
+      }
+      var written: [Place] = []
+      for half in [places.prefix(places.count / 2), places.dropFirst(places.count / 2)] {
+        var smaller = newBatch(for: partition)
+        for place in half { smaller.append(records[place.index], at: place) }
+        written += try await send(smaller, of: records, to: partition)
+      }
+      return written
+    }
+  }
+
+  /// A redriven record once fitted its topic, without the brokers' headers and perhaps compressed. Nil if it is no
+  /// dead-letter record, or is still too large.
+  private mutating func sendOriginal(ofDeadLetter record: Record, at place: Place) async throws -> [Place]? {
+    var original = record
+    original.headers.removeAll { $0.name.hasPrefix("__dlq.errors.") }
+    guard original.headers.count < record.headers.count else { return nil }
+    var place = place
+    place.isStripped = true
+    for codec in [CompressionCodec.none, .gzip, .zstd, .lz4, .snappy] {
+      var batch = newBatch(for: place.partition)
+      batch.builder.codec = codec
+      batch.append(original, at: place)
+      do { return try await send(batch, to: place.partition) } catch BrokerError.refused(.messageTooLarge, _) {}
+    }
+    return nil
   }
 
   private mutating func send(_ batch: Batch, to partition: Int32) async throws -> [Place] {

@@ -217,6 +217,11 @@ enum Produce {
       if !arguments[allowExpired] { try await checkAge(of: records) }
       let places = try await writer.write(records.map { TopicWriter.Record($0) })
       written += places.count
+      for place in places where place.isStripped {
+        Terminal.printError(
+          "warning: \(writer.topic.name)-\(place.partition) offset \(place.offset) exceeded max.message.bytes, "
+            + "and was written without its __dlq.errors.* headers")
+      }
       return places.map { place in
         var record = records[place.index]
         record.topic = writer.topic.name
