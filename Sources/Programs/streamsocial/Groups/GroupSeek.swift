@@ -29,36 +29,49 @@ enum GroupSeek {
     ]
   ) { arguments in
     let name = arguments.positionals[0]
-    let admin = try await SharedOptions.connect(arguments)
+    var retries = try await AdminRetries(arguments)
     guard let range = OffsetRange(arguments[to], now: WallClock.milliseconds), range.to == nil else {
       throw UsageError("--to must be start, end, N, +N, -N or @TIME; got “\(arguments[to])”", path: arguments.path)
     }
-    let group = try await described(name, admin, arguments)
+    let group = try await retries.run { try await described(name, $0, arguments) }
     if arguments[share], let group, !group.isShareGroup {
       throw ClusterError(.notPossible, "group \(name) exists, and is not a share group; choose another name, or omit --share")
     }
     let before = Dictionary(
       (group?.positions ?? []).map { (TopicPartition($0.topic, PartitionID($0.partition)), $0.committed) },
       uniquingKeysWith: { first, _ in first })
-    let places = try await partitions(arguments, admin) ?? (before.keys + (group?.partitionsWithoutStart ?? [])).sorted()
+    let named = try await retries.run { try await partitions(arguments, $0) }
+    let places = named ?? (before.keys + (group?.partitionsWithoutStart ?? [])).sorted()
     guard !places.isEmpty else {
       throw ClusterError(.notPossible, "group \(name) has no offsets; name the topics with --topics")
     }
-    let after = try await offsets(places, range.from, admin)
-    if let unknown = places.first(where: { after[$0] == nil }) {
-      throw ClusterError(.notPossible, "the offsets of \(unknown) are unknown, because its leader does not answer; nothing was changed")
-    }
+    let after = try await retries.run { try await offsets(places, range.from, $0) }
     let changes = places.map { (partition: $0, offset: after[$0] ?? 0) }
     if !arguments[dryRun] {
-      let patience = SharedOptions.patience(arguments)
-      if group?.isShareGroup ?? arguments[share] {
-        try await admin.setStarts(ofShareGroup: name, changes, timeout: patience)
-      } else {
-        try await admin.commitOffsets(of: name, changes, timeout: patience)
-      }
+      try await store(changes, isShareGroup: group?.isShareGroup ?? arguments[share], &retries, arguments)
     }
     show(changes, before, arguments)
     return .success
+  }
+
+  private static func store(
+    _ changes: [(partition: TopicPartition, offset: Int64)], isShareGroup: Bool, _ retries: inout AdminRetries,
+    _ arguments: Arguments
+  ) async throws {
+    let name = arguments.positionals[0]
+    let timeout = SharedOptions.patience(arguments)
+    do {
+      try await retries.run { admin in
+        if isShareGroup {
+          try await admin.setStarts(ofShareGroup: name, changes, timeout: timeout)
+        } else {
+          try await admin.commitOffsets(of: name, changes, timeout: timeout)
+        }
+      }
+    } catch let error as BrokerError where error.maySoonPass {
+      Terminal.printError("warning: some offsets may have changed. Repeat the command before you start the group")
+      throw error
+    }
   }
 
   /// The group's description. Nil if it does not exist yet. Throws if it has members, because their commits would
@@ -122,6 +135,11 @@ enum GroupSeek {
         case .time: times[place]
         }
       if let wanted { result[place] = min(max(wanted, first), last) }
+    }
+    if let unknown = places.first(where: { result[$0] == nil }) {
+      throw BrokerError.refused(
+        code: .leaderNotAvailable,
+        message: "the offsets of \(unknown) are unknown, because its leader does not answer; nothing was changed")
     }
     return result
   }

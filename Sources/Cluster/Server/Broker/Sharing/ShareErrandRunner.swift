@@ -42,7 +42,8 @@ final class ShareErrandRunner {
       return waiting > 0 && groups.coordinator.read(shard, \.servingEpoch) == epoch
     }
     // A start offset refers to the leader's current log. Compared with older epochs, a failover could undo it.
-    positions.epochs(of: errand.steps.filter { $0.value.skipsRecords }.keys.sorted()) { [self] epochs in
+    positions.epochs(of: errand.steps.filter { $0.value.skipsRecords }.keys.sorted(), while: isWanted) {
+      [self] epochs in
       for (partition, step) in errand.steps.sorted(by: { $0.key < $1.key }) {
         let key = ShareKey(group: errand.group, partition)
         perform(step, key, epochs[partition] ?? KnownEpochs(), while: isWanted) { isDone in

@@ -155,7 +155,7 @@ extension ShareResponse {
   /// Why a request has failed. Clients repeat one whose errand was not completed.
   fileprivate var error: (code: ErrorCode, message: String?) {
     if case .refused(let code, let message) = self { return (code, message) }
-    return (.coordinatorNotAvailable, "A partition of \(InternalTopics.shareStates) is not available.")
+    return (.coordinatorNotAvailable, "A partition of \(InternalTopics.shareStates) or of the topic is not available.")
   }
 }
 

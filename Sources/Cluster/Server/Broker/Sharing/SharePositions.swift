@@ -184,31 +184,41 @@ final class SharePositions {
     }
   }
 
-  /// Asks the leaders for the epochs of their logs. Mirror topics are missing, and so are partitions whose leader does
-  /// not respond, is deposed, or runs a release before 0.6.
-  func epochs(of partitions: [TopicIDPartition], _ done: @escaping ([TopicIDPartition: KnownEpochs]) -> Void) {
+  /// Asks the leaders for the epochs of their logs, until all have responded. Mirror topics are missing, and so are
+  /// partitions whose leader runs a release before 0.6. `done` is not called once the result is no longer wanted.
+  func epochs(
+    of partitions: [TopicIDPartition], while isWanted: @escaping () -> Bool, failures: Int = 0,
+    _ done: @escaping ([TopicIDPartition: KnownEpochs]) -> Void
+  ) {
     let cluster = data.cluster
-    func keepCurrent(_ found: [TopicIDPartition: KnownEpochs]) {
-      done(
-        found.filter { id, epochs in
-          (epochs.latest ?? LeaderEpoch.none) >= (cluster.partition(id)?.leaderEpoch ?? .zero)
-        })
+    let wanted = partitions.filter { !cluster.isMirror($0.topic) && cluster.partition($0) != nil }
+    guard !wanted.isEmpty else { return done([:]) }
+    let current = Dictionary(uniqueKeysWithValues: wanted.map { ($0, cluster.partition($0)?.leaderEpoch ?? .zero) })
+    func finish(_ found: [TopicIDPartition: KnownEpochs]) {
+      guard isWanted() else { return }
+      guard wanted.allSatisfy({ found[$0] != nil }) else {
+        return data.retry(after: failures + 1) {
+          self.epochs(of: wanted, while: isWanted, failures: failures + 1, done)
+        }
+      }
+      done(found.filter { id, epochs in (epochs.latest ?? LeaderEpoch.none) >= current[id, default: .zero] })
     }
-    askLeaders(of: partitions.filter { !cluster.isMirror($0.topic) }, keepCurrent) {
-      asked -> OffsetForLeaderEpochRequest in
+    askLeaders(of: wanted, in: current, finish) { asked -> OffsetForLeaderEpochRequest in
       var request = OffsetForLeaderEpochRequest(asked) { _ in 0 }
       ShareExtension.includeEpochs.set(in: &request.unknownTags)
       return request
     } read: { response in
       response.topics.flatMap { topic in
-        topic.partitions.map { (topic.topic, $0.partition, KnownEpochs(in: $0.unknownTags)) }
+        topic.partitions.filter { $0.errorCode == 0 }
+          .map { (topic.topic, $0.partition, KnownEpochs(in: $0.unknownTags)) }
       }
     }
   }
 
+  /// A leader refuses a partition that has another epoch in `leaderEpochs` than its own.
   private func askLeaders<Request: RequestMessage, Answer>(
-    of wanted: [TopicIDPartition], _ done: @escaping ([TopicIDPartition: Answer]) -> Void,
-    request: ([AskedTopic]) -> Request,
+    of wanted: [TopicIDPartition], in leaderEpochs: [TopicIDPartition: LeaderEpoch] = [:],
+    _ done: @escaping ([TopicIDPartition: Answer]) -> Void, request: ([AskedTopic]) -> Request,
     read: @escaping (Request.Response) -> [(topic: String, partition: Int32, answer: Answer)]
   ) {
     let cluster = data.cluster
@@ -221,7 +231,7 @@ final class SharePositions {
         id, partitions -> AskedTopic in
         let name = cluster.topic(id)?.name ?? ""
         ids[name] = id
-        return (name, partitions.map { (TopicPartition(name, $0.partition), -1) })
+        return (name, partitions.map { (TopicPartition(name, $0.partition), leaderEpochs[$0]?.rawValue ?? -1) })
       }
       let place = answers.expect()
       channels.send(request(topics), to: leader) { response in
