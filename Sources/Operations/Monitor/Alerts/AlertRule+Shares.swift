@@ -8,7 +8,7 @@ extension AlertRule {
       guard dropped > 0 else { return .well() }
       return .bad(
         nil, "\(title(group)) has given up \(records(dropped)) without a dead letter",
-        "read its workers' logs, and \(acknowledgement(context)). To keep such records, set a dead-letter topic: "
+        "read its workers' logs\(acknowledgement(group, context)). To keep such records, set a dead-letter topic: "
           + command("config", group, context, " errors.deadletterqueue.topic.name=dlq.NAME"))
     }
   }
@@ -21,10 +21,10 @@ extension AlertRule {
       let advice =
         overtaken ?? 0 > 0
         ? "start its workers, or delete the group if nobody needs it"
-        : "\(acknowledgement(context)). Add workers if it was behind"
+        : "add workers if it was behind\(acknowledgement(group, context))"
       return .bad(
         nil, "retention or a deletion took up to \(records(lost)) before \(title(group)) had finished them",
-        "\(advice), and check the retention of its topics: \(command("describe", group, context))")
+        "\(advice). Check the retention of its topics: \(command("describe", group, context))")
     }
   }
 
@@ -50,8 +50,9 @@ extension AlertRule {
     }
   }
 
-  private static func acknowledgement(_ context: Context) -> String {
-    "review and acknowledge the loss (\(context.command("losses")))"
+  /// Brokers before 0.6 report no `countedSince`. They keep no loss record, and their alerts expire.
+  private static func acknowledgement(_ group: GroupView, _ context: Context) -> String {
+    group.share?.countedSince == nil ? "" : ", and review and acknowledge the loss (\(context.command("losses")))"
   }
 
   private static func title(_ group: GroupView) -> String { "share group \(Phrase.clean(group.name))" }
