@@ -7,7 +7,7 @@ package enum ShareExtension: UInt32 {
   case includeOffsetReset = 10_030
   /// AlterShareGroupOffsets: only set start offsets that are missing. The group may have members.
   case onlyMissingOffsets = 10_031
-  /// ShareAcknowledge: releases do not count as delivery attempts.
+  /// ShareAcknowledge: releases do not count as delivery attempts. ShareFetch: the response echoes it, to show support.
   case refundAttempts = 10_032
   /// OffsetForLeaderEpoch: also return each log's leader epochs.
   case includeEpochs = 10_033

@@ -8,9 +8,13 @@ public struct LockedRecord: Sendable {
   /// How long the lock lasts after the delivery, and after each renewal. Then another worker can get the record.
   public let lockDuration: Duration
 
+  /// Whether its leader supports refunds of delivery attempts. Apache Kafka and release 0.5 do not.
+  package let isRefundable: Bool
   let lockedAt: ContinuousClock.Instant
   let partition: TopicIDPartition
   let session: ShareSession
+
+  package var location: String { "\(record.topicPartition) offset \(record.offset)" }
 }
 
 /// What a worker says about a record that it holds.
@@ -33,7 +37,6 @@ public struct AcknowledgementError: Error, CustomStringConvertible {
   public var cause: BrokerError
 
   public var description: String {
-    let places = records.map { "\($0.record.topicPartition) offset \($0.record.offset)" }
-    return "the acknowledgement of \(Text.list(places, limit: 3)) was not confirmed: \(cause)"
+    "the acknowledgement of \(Text.list(records.map(\.location), limit: 3)) was not confirmed: \(cause)"
   }
 }

@@ -98,12 +98,15 @@ public actor ShareConsumer {
     if let failure { throw failure }
   }
 
-  /// Releases records that the worker failed to process through no fault of theirs. Our brokers do not count this
-  /// delivery attempt. If the request fails, the end of the session releases the records.
-  package nonisolated func refund(_ records: [LockedRecord]) async {
+  /// Releases records that the worker failed to process through no fault of theirs. The attempt does not count for
+  /// those that are refundable. Returns false if a request fails; then the end of the session releases the records.
+  package nonisolated func refund(_ records: [LockedRecord]) async -> Bool {
+    var isConfirmed = true
     for held in Dictionary(grouping: records, by: { ObjectIdentifier($0.session) }).values {
-      _ = await held[0].session.acknowledge(held, as: .release, isRefund: true)
+      let errors = await held[0].session.acknowledge(held, as: .release, isRefund: true)
+      if !errors.isEmpty { isConfirmed = false }
     }
+    return isConfirmed
   }
 
   /// Runs `work`, and renews the records' locks until it ends. A renewal that fails goes to `onTrouble`.
@@ -130,7 +133,8 @@ public actor ShareConsumer {
     }.value
   }
 
-  private func renew(_ records: [LockedRecord]) async {
+  /// Renews the locks until the task is cancelled.
+  package func renew(_ records: [LockedRecord]) async {
     guard let duration = records.map(\.lockDuration).min() else { return }
     var due = (records.map(\.lockedAt).min() ?? .now) + duration / 3
     while (try? await Task.sleep(until: due)) != nil {

@@ -80,6 +80,7 @@ actor ShareSession {
       topic.partitions.map { (id: TopicIDPartition(topic.topicId, PartitionID($0.partitionIndex)), row: $0) }
     }
     let lockDuration = Duration.milliseconds(max(1000, response.acquisitionLockTimeoutMs))
+    let isRefundable = ShareExtension.refundAttempts.isSet(in: response.unknownTags)
     var delivery = ShareDelivery()
     var gaps: Batches = [:]
     for (id, row) in rows {
@@ -97,8 +98,8 @@ actor ShareSession {
       if !locked.rest.isEmpty { gaps[id] = locked.rest }
       delivery.records += locked.records.map {
         LockedRecord(
-          record: $0.record, deliveryCount: $0.deliveryCount, lockDuration: lockDuration, lockedAt: .now,
-          partition: id, session: self)
+          record: $0.record, deliveryCount: $0.deliveryCount, lockDuration: lockDuration, isRefundable: isRefundable,
+          lockedAt: .now, partition: id, session: self)
       }
     }
     delivery.hasGaps = !gaps.isEmpty
@@ -129,6 +130,7 @@ actor ShareSession {
     request.maxRecords = Int32(clamping: limit)
     request.batchSize = request.maxRecords
     request.shareAcquireMode = Self.exactLimit
+    ShareExtension.refundAttempts.set(in: &request.unknownTags)
     request.topics = Dictionary(grouping: wanted.subtracting(fetched), by: \.topic).map { id, partitions in
       var topic = ShareFetchRequest.FetchTopic()
       topic.topicId = id

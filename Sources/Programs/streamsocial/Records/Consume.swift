@@ -50,8 +50,9 @@ enum Consume {
       --exec gives its command the value as standard input, and RECORD_TOPIC, RECORD_PARTITION, RECORD_OFFSET,
       RECORD_KEY (if it is text), RECORD_KEY_BASE64 and RECORD_DELIVERY_COUNT. The record stays locked while it runs.
       Exit code 0 accepts the record, \(JobCommand.rejectingCode) rejects it, and any other releases it for another attempt. 126 and 127 (the
-      shell cannot run a program) stop the worker, and so does a closed output. After SIGTERM or Ctrl-C, the worker
-      takes no new record. A command that outlasts --grace-period is terminated, and its record is released.
+      shell cannot run a program) stop the worker, unless other jobs succeed. A closed output stops it too. After
+      SIGTERM or Ctrl-C, the worker takes no new record. A command that outlasts --grace-period is terminated, and its
+      record is released.
 
       \(RecordFormat.help)
       """,

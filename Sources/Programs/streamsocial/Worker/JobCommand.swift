@@ -11,6 +11,8 @@ struct JobCommand: Sendable {
     case succeeded
     case rejected
     case failed(reason: String)
+    /// Exit code 126 or 127: some program is missing or not executable.
+    case cannotRun(reason: String)
     /// The worker's shutdown ended the command.
     case interrupted
   }
@@ -27,9 +29,26 @@ struct JobCommand: Sendable {
   /// Blocks while the shell parses the command and prints any syntax error, which would fail every job.
   static func hasValidSyntax(_ text: String) throws(ClusterError) -> Bool {
     // Older versions of dash run the argument of -c despite -n.
-    let shell = try startShell(["-n"], input: Array(text.utf8))
-    pollUntil { shell.exit != nil }
-    return shell.exit == .code(0)
+    try shellSucceeds(["-n"], input: Array(text.utf8))
+  }
+
+  /// Blocks, and throws if it can tell without a record that any job would fail.
+  func checkEnvironment() throws(ClusterError) {
+    try Self.checkOutputs()
+    guard let program else { return }
+    let lookUp = #"p=$(command -v -- \#(program)) && case $p in */*) [ -f "$p" ] && [ -x "$p" ]; esac"#
+    guard try Self.shellSucceeds(["-c", lookUp], input: []) else {
+      throw Self.stop(because: "the shell cannot run the command of --exec: \(program) is missing or not executable")
+    }
+  }
+
+  /// Nil unless the text is a simple command with a literal name. Others may handle a missing program themselves.
+  private var program: Substring? {
+    guard !text.contains(where: ";&|(\n".contains),
+      let name = text.split(separator: " ").first(where: { $0 != "exec" }), !name.hasPrefix("-"),
+      name.allSatisfy({ $0.isLetter || $0.isNumber || "_-+./~".contains($0) })
+    else { return nil }
+    return name
   }
 
   /// Blocks until the command has ended. Throws if the worker's environment has failed, so that any job would fail.
@@ -47,22 +66,30 @@ struct JobCommand: Sendable {
     if end == .code(0) { return .succeeded }
     // Nothing of this attempt may run beside the next one.
     processes.terminate()
-    if let failure = WorkerOutput.all.compactMap(\.failure).first { throw Self.stop(because: failure) }
+    try Self.checkOutputs()
     guard let end else { return isInTime ? .interrupted : .failed(reason: "exceeded --job-timeout") }
     switch end {
     case .code(Self.rejectingCode): return .rejected
     case .code(126), .code(127):
-      throw Self.stop(
-        because: "the shell cannot run the command of --exec for \(job.record.topicPartition) offset "
-          + "\(job.record.offset) (\(end)). If the record is at fault, make the command exit with "
-          + "\(Self.rejectingCode) for it")
+      try checkEnvironment()
+      return .cannotRun(reason: "\(end)")
     // A service manager may signal the command together with the worker.
     default: return shutdown.hasBegun ? .interrupted : .failed(reason: "\(end)")
     }
   }
 
   static func stop(because reason: String) -> ClusterError {
-    ClusterError(.environment, "\(reason). Stopping, so that no record uses up its delivery attempts")
+    ClusterError(.environment, "\(reason). Stopping the worker")
+  }
+
+  private static func checkOutputs() throws(ClusterError) {
+    if let failure = WorkerOutput.all.compactMap(\.failure).first { throw stop(because: failure) }
+  }
+
+  private static func shellSucceeds(_ arguments: [String], input: [UInt8]) throws(ClusterError) -> Bool {
+    let shell = try startShell(arguments, input: input)
+    pollUntil { shell.exit != nil }
+    return shell.exit == .code(0)
   }
 
   /// The input is a file, because a pipe would end early, and without an error, if the worker died.

@@ -14,6 +14,11 @@ struct ShareLoop: Sendable {
   private var topic: String { arguments.positionals[0] }
   private var group: String { arguments[Consume.shareGroup] }
 
+  private var command: JobCommand {
+    let seconds = arguments[Consume.jobTimeout]
+    return JobCommand(text: arguments[Consume.exec], timeout: seconds > 0 ? .seconds(seconds) : nil, shutdown: shutdown)
+  }
+
   /// How many records it acquires at once if it prints to a file or a terminal.
   private static let printedTogether = 100
 
@@ -52,6 +57,11 @@ struct ShareLoop: Sendable {
   func run() async throws {
     // Fails if the topic does not exist, and suggests another name.
     _ = try await SharedOptions.reader(arguments)
+    if arguments.has(Consume.exec) {
+      try command.checkEnvironment()
+    } else if !WorkerOutput.standard.isPipe, let failure = WorkerOutput.standard.failure {
+      throw ClusterError(.system, "cannot write the records: \(failure)")
+    }
     become_subreaper()
     let processes = Descendants()
     let work = Task {
@@ -97,12 +107,15 @@ struct ShareLoop: Sendable {
   }
 
   private func outcome(of worker: ShareConsumer) async -> Result<Void, any Error> {
+    var suspects = SuspectJobs()
+    var result = Result<Void, any Error>.success(())
     do {
-      if arguments.has(Consume.exec) { try await runCommands(worker) } else { try await printRecords(worker) }
-      return .success(())
+      try await arguments.has(Consume.exec) ? runCommands(worker, &suspects) : printRecords(worker)
     } catch {
-      return .failure(error)
+      result = .failure(error)
     }
+    await refund(&suspects, worker)
+    return result
   }
 
   private func printRecords(_ worker: ShareConsumer) async throws {
@@ -114,37 +127,76 @@ struct ShareLoop: Sendable {
       guard !records.isEmpty else { continue }
       let text = printer.text(of: records.map(Self.fields))
       let isDelivered = try await process(records, worker) { try WorkerOutput.deliver(text, shutdown) }
-      guard isDelivered else { return await worker.refund(records) }
+      guard isDelivered else { return await refund(records, worker) }
       await acknowledge(records, as: .accept, worker)
     }
   }
 
-  private func runCommands(_ worker: ShareConsumer) async throws {
-    let seconds = arguments[Consume.jobTimeout]
-    let command = JobCommand(
-      text: arguments[Consume.exec], timeout: seconds > 0 ? .seconds(seconds) : nil, shutdown: shutdown)
+  private func runCommands(_ worker: ShareConsumer, _ suspects: inout SuspectJobs) async throws {
+    let command = command
     var left = arguments[Consume.number]
     while left > 0, !shutdown.hasBegun {
       if let closed = WorkerOutput.all.first(where: \.hasLostReader) {
         throw JobCommand.stop(because: "\(closed.name) is closed")
       }
-      guard let job = try await take(atMost: 1, worker).first else { continue }
-      left -= 1
-      let attempt =
-        "streamsocial: \(job.record.topicPartition) offset \(job.record.offset), attempt \(job.deliveryCount)"
+      guard let job = try await take(atMost: 1, worker).first else {
+        try check(suspects, isIdle: true)
+        if suspects.isRetryDue { await refund(&suspects, worker) }
+        continue
+      }
+      let attempt = "streamsocial: \(job.location), attempt \(job.deliveryCount)"
       let outcome = try await process([job], worker) { try command.run(job) }
       switch outcome {
-      case .succeeded: await acknowledge([job], as: .accept, worker)
+      case .succeeded:
+        await acknowledge([job], as: .accept, worker)
+        suspects.recordSuccess()
+        // The next worker will not know that they are poison records, so this attempt must count.
+        if left == 1 { await acknowledge(suspects.removeAll(), as: .release, worker) }
+        await refund(&suspects, worker)
       case .rejected:
         Terminal.printError("\(attempt): exit code \(JobCommand.rejectingCode); rejecting it")
         await acknowledge([job], as: .reject, worker)
-      case .failed(let reason):
+      case .cannotRun(let reason) where !suspects.isPoison(job):
+        suspects.hold(job, worker)
+        try check(suspects, isIdle: false)
+        Terminal.printError("\(attempt): \(reason); holding it until another job shows whether the command works")
+        continue
+      case .failed(let reason), .cannotRun(let reason):
         Terminal.printError("\(attempt): \(reason); releasing it for a retry, unless this was its last attempt")
         await acknowledge([job], as: .release, worker)
       case .interrupted:
         Terminal.printError("\(attempt): did not succeed within --grace-period; releasing it")
-        await worker.refund([job])
+        await refund([job], worker)
       }
+      left -= 1
+    }
+    try check(suspects, isIdle: true)
+  }
+
+  private func check(_ suspects: SuspectJobs, isIdle: Bool) throws {
+    guard let first = suspects.first, suspects.shouldStopWorker(isIdle: isIdle), !shutdown.hasBegun else { return }
+    throw JobCommand.stop(
+      because: "the shell cannot run the command of --exec for \(first.location) (exit code 126 or 127). Install the "
+        + "missing program. If the record is at fault, make the command exit with \(JobCommand.rejectingCode) for it")
+  }
+
+  /// One request for each, because a single expired lock fails a partition's whole acknowledgement.
+  private func refund(_ suspects: inout SuspectJobs, _ worker: ShareConsumer) async {
+    for job in suspects.removeAll() { await refund([job], worker) }
+  }
+
+  private func refund(_ records: [LockedRecord], _ worker: ShareConsumer) async {
+    guard let first = records.first else { return }
+    let isConfirmed = await worker.refund(records)
+    let attempt =
+      "delivery attempt \(first.deliveryCount) of \(first.location)"
+      + (records.count > 1 ? ", and an attempt of \(records.count - 1) more" : "")
+    if !first.isRefundable {
+      Terminal.printError(
+        "warning: this used \(attempt), because Apache Kafka and StreamSocial 0.5 count every release. "
+          + "A worker in a restart loop can use up all attempts")
+    } else if !isConfirmed {
+      Terminal.printError("warning: this may have used \(attempt), because the broker did not confirm the release")
     }
   }
 
@@ -152,7 +204,7 @@ struct ShareLoop: Sendable {
   private func take(atMost limit: Int, _ worker: ShareConsumer) async throws -> [LockedRecord] {
     let records = try await worker.take(atMost: limit, timeout: .seconds(1))
     guard shutdown.hasBegun else { return records }
-    await worker.refund(records)
+    await refund(records, worker)
     return []
   }
 
@@ -163,7 +215,7 @@ struct ShareLoop: Sendable {
     do {
       return try await worker.renewing(records) { try await WorkerThread.run(work) }
     } catch {
-      await worker.refund(records)
+      await refund(records, worker)
       throw error
     }
   }

@@ -43,6 +43,7 @@ final class ShareFetchHandler {
         maxBytes: min(Int(request.maxBytes), mostBytes), deadline: data.turnBegan + wait)
       let wantsRecords = !isClosing && limits.records > 0 && limits.maxBytes > 0
       let operation = ShareOperation(context, session, parts.partitions, limits: wantsRecords ? limits : nil)
+      operation.advertisesRefunds = ShareExtension.refundAttempts.isSet(in: request.unknownTags)
       for topic in request.topics {
         for named in topic.partitions {
           let part = session.part(TopicIDPartition(topic.topicId, PartitionID(named.partitionIndex)))

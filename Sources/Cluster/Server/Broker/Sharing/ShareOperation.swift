@@ -20,6 +20,8 @@ final class ShareOperation {
     let deadline: Instant
   }
 
+  /// See `ShareExtension.refundAttempts`.
+  var advertisesRefunds = false
   private let context: RequestContext
   private let session: ShareSession
   private let partitions: HostedPartitions
@@ -227,6 +229,7 @@ final class ShareOperation {
     if session.operation === self { session.operation = nil }
     var response = ShareFetchResponse()
     response.acquisitionLockTimeoutMs = Int32(clamping: session.group.rules.lockDuration.milliseconds)
+    if advertisesRefunds { ShareExtension.refundAttempts.set(in: &response.unknownTags) }
     var payloads: [OutputBuffer] = []
     if rows.count > 1 { rows.sort { $0.id < $1.id } }
     for (id, var row, payload) in rows {
