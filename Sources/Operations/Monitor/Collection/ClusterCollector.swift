@@ -110,7 +110,8 @@ actor ClusterCollector {
       wantsAnother = wantsAnother || observation.metadata != told
     }
     let sharePositions = Task { [shares, observation] in
-      await shares.positions(in: observation, by: max(deadline, .now + share))
+      // Apache Kafka can take over two seconds if its coordinator is not yet connected to the leaders.
+      await shares.positions(in: observation, by: max(deadline, .now + (confirms ? share * 2 : share)))
     }
     observation = await MirrorWatch.complete(observation, probes: probes, by: deadline)
     observation.syncRules = syncRules
