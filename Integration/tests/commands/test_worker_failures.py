@@ -1,5 +1,6 @@
 """`consume --share-group` loses no job to start offsets, signals, closed pipes or broker failures."""
 
+import base64
 import json
 import os
 import random
@@ -155,10 +156,51 @@ def test_a_command_with_a_syntax_error_is_refused_and_uses_no_attempt(queue):
     assert queue.next() == ("a", 1)
 
 
-def test_a_missing_program_stops_the_worker_and_names_the_record(queue):
-    queue.send("true", "no-such-program")
-    stopped = run(*queue.command("--exec", "sh"))
-    assert stopped.code == 1 and f"{queue.name}-0 offset 1" in stopped.error
+@pytest.mark.parametrize("command", ["no-such-program --flag", "exec ./missing", "/dev/null"])
+def test_a_missing_program_is_refused_before_the_worker_joins(queue, command):
+    queue.send("a")
+    stopped = run(*queue.command("--exec", command))
+    assert stopped.code == 1 and "not executable" in stopped.error and "Waiting for records" not in stopped.error
+
+
+@pytest.mark.parametrize("jobs", [2, 40])
+def test_a_program_that_is_missing_inside_a_script_uses_no_attempt(queue, jobs):
+    queue.send(*["no-such-program"] * jobs)
+    for _ in range(2):
+        stopped = run(*queue.command("--exec", "sh"))
+        assert stopped.code == 1 and f"{queue.name}-0 offset 0" in stopped.error and "warning" not in stopped.error
+    printed = ok(*queue.command("-n", jobs)).text.splitlines()
+    assert [json.loads(line)["delivery_count"] for line in printed] == [1] * jobs
+
+
+def test_jobs_that_exit_with_126_or_127_fail_alone(queue):
+    dead_letters = queue.add_dead_letters(queue.name)
+    queue.send("exit 127", "exit 126", "echo one", "no-such-program", "echo two")
+    assert ok(*queue.command("--exec", "sh", "-n", 2 + 3 * 5)).text.split() == ["one", "two"]
+    failed = queue.cli("consume", dead_letters, "-e", "--values").splitlines()
+    assert sorted(failed) == ["exit 126", "exit 127", "no-such-program"]
+
+
+def test_a_poison_job_uses_an_attempt_if_the_worker_exits_after_one_job(queue):
+    queue.send("exit 127", "true")
+    ok(*queue.command("--exec", "sh", "-n", 1))
+    assert queue.next() == ("exit 127", 2)
+
+
+def test_a_redrive_fits_the_size_limit_of_the_source(queue):
+    dead_letters = queue.add_dead_letters(queue.name)
+    for topic in (queue.name, dead_letters):
+        queue.cli("topics", "alter", topic, "--config", "max.message.bytes=10000")
+    noise = random.Random(1).randbytes
+    jobs = [(noise(9920), "none"), (b"x" * 30_000, "gzip"), (noise(6000), "none"), (noise(6000), "none")]
+    for value, codec in jobs:
+        line = json.dumps({"key": "k", "headers": {"h": "v"}, "value_base64": base64.b64encode(value).decode()})
+        queue.cli("produce", queue.name, "-z", codec, given=line)
+    ok(*queue.command("--exec", "exit 65", "-n", len(jobs)))
+    queue.cli("produce", queue.name, given=queue.cli("consume", dead_letters, "--group", "redrive", "-e"))
+    records = map(json.loads, queue.cli("consume", queue.name, "-e").splitlines())
+    contents = [(one["key"], one["headers"][0], one.get("value") or one["value_base64"]) for one in records]
+    assert contents[: len(jobs)] == contents[len(jobs) :]
 
 
 def test_advice_with_two_commands_puts_only_the_last_on_its_own_line(queue):
