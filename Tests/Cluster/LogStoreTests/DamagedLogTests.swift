@@ -76,6 +76,12 @@ import Testing
     // A follower that still copies earlier records, or waits for others, may have these records.
     #expect(waits(3, for: nil).isEmpty)
     #expect(waits(3, for: holes[1]).isEmpty)
+    for searched in [nil, holes[0]] {
+      #expect(waits(3, for: holes[0]) == [.searchReplicas(holes[0], [BrokerID(2), BrokerID(3)])])
+      #expect(waits(3, for: holes[0]).isEmpty)
+      _ = state.handle(.replicasSearched(searched), LogCondition())
+      #expect(waits(2, for: holes[0]).isEmpty)
+    }
     #expect(waits(3, for: holes[0]) == [.continueWithout(holes[0])])
   }
 }

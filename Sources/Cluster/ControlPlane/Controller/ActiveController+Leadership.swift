@@ -46,6 +46,8 @@ extension ActiveController {
     let heard = logEnds(of: id, before)
     builder.lastResort = lastResort(id, before, heard)
     builder.byLogEnd = heard
+    builder.keepsAllDisks =
+      before.isLastResort && before.replicas.allSatisfy { image.broker($0) == nil || image.keepsItsDisk($0, before) }
     return builder
   }
 

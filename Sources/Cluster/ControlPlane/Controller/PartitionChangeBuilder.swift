@@ -38,6 +38,9 @@ struct PartitionChangeBuilder {
   var lastResort: [BrokerID]?
   /// Replicas whose logs were compared, the longest log first.
   var byLogEnd: [(id: BrokerID, end: ReplicaLogEnd)] = []
+  /// Whether no replica's broker has registered with another disk. Only set without ISR and ELR.
+  var keepsAllDisks = false
+  private var mayLoseRecords = false
   private var elr: [BrokerID]
   private var lastKnownElr: [BrokerID]
 
@@ -78,6 +81,7 @@ struct PartitionChangeBuilder {
       lastKnownElr = [before.leader]
     }
     if let missed = deletion(missedBy: leader) { record.unknownTags.deletedRecords = missed }
+    if mayLoseRecords { record.unknownTags.markLoss() }
     if isr != before.isr { record.isr = isr.map(\.rawValue) }
     if elr != before.elr { record.eligibleLeaderReplicas = elr.map(\.rawValue) }
     if lastKnownElr != before.lastKnownElr { record.lastKnownElr = lastKnownElr.map(\.rawValue) }
@@ -184,6 +188,7 @@ struct PartitionChangeBuilder {
     }
     if unclean == nil, election == .unclean || flaw("any replica may be elected") {
       unclean = (byLogEnd.map(\.id) + replicas).first(where: mayLead)
+      mayLoseRecords = unclean.map { !hadAllRecords($0) } ?? false
     }
     guard let leader = unclean else { return .none }
     isr = [leader]
@@ -191,6 +196,12 @@ struct PartitionChangeBuilder {
     lastKnownElr = []
     recoveryState = .recovering
     return leader
+  }
+
+  /// True for the last leader after all replicas crashed, and for every replica of a restored cluster. Such a broker
+  /// detects by itself what its disk has lost.
+  private func hadAllRecords(_ id: BrokerID) -> Bool {
+    before.isLastResort && (lastKnownElr == [id] || (lastKnownElr.isEmpty && keepsAllDisks))
   }
 
   /// Members of the ISR, or members of the ELR if the ISR is empty.

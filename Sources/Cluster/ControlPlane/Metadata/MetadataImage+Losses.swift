@@ -34,3 +34,14 @@ extension MetadataImage {
     return losses
   }
 }
+
+/// ``PartitionRegistration/mayHaveLostRecords`` in a partition's records. Apache Kafka ignores the field.
+extension UnknownTags {
+  private static let lossTag: UInt32 = 10_001
+
+  var marksLoss: Bool { fields.contains { $0.tag == Self.lossTag } }
+
+  package mutating func markLoss() {
+    fields = (fields + [.init(tag: Self.lossTag, bytes: [])]).sorted { $0.tag < $1.tag }
+  }
+}

@@ -29,6 +29,9 @@ public struct PartitionRegistration: Equatable, Sendable {
   public var partitionEpoch: PartitionEpoch
   /// A deletion that the winner of an election of last resort may have missed.
   package var deleted: DeletedRecords?
+  /// Set by an unclean election until the leader has recovered, and so has recorded the loss. A leader is also
+  /// `recovering` if it has the longest log after all replicas crashed, which is no loss.
+  package var mayHaveLostRecords: Bool
 
   public var hasLeader: Bool { leader != .none }
   public var isReassigning: Bool { !addingReplicas.isEmpty || !removingReplicas.isEmpty }
@@ -56,6 +59,7 @@ public struct PartitionRegistration: Equatable, Sendable {
     leaderEpoch = LeaderEpoch(record.leaderEpoch)
     partitionEpoch = PartitionEpoch(record.partitionEpoch)
     deleted = record.unknownTags.deletedRecords
+    mayHaveLostRecords = record.unknownTags.marksLoss
   }
 
   /// Applies a change. Fields that are not in the record stay as they are.
@@ -69,6 +73,7 @@ public struct PartitionRegistration: Equatable, Sendable {
     if let last = record.lastKnownElr { lastKnownElr = last.map { BrokerID($0) } }
     if let state = LeaderRecoveryState(rawValue: record.leaderRecoveryState) { leaderRecoveryState = state }
     if let deleted = record.unknownTags.deletedRecords { self.deleted = deleted }
+    mayHaveLostRecords = (mayHaveLostRecords || record.unknownTags.marksLoss) && leaderRecoveryState == .recovering
     // The leader epoch increases only if the record names a leader. −2 means that it does not.
     if record.leader != -2 {
       leader = BrokerID(record.leader)
@@ -94,6 +99,7 @@ public struct PartitionRegistration: Equatable, Sendable {
     record.leaderEpoch = leaderEpoch.rawValue
     record.partitionEpoch = partitionEpoch.rawValue
     if deleted != nil { record.unknownTags.deletedRecords = deleted }
+    if mayHaveLostRecords { record.unknownTags.markLoss() }
     return record
   }
 }

@@ -16,6 +16,8 @@ package struct DataLoss: WireStruct {
     case dropped
     /// The records were deleted before a share group had processed them.
     case expired
+    /// An unclean election chose a leader that may lack committed records. The range is empty, at that log's end.
+    case election
     /// The stored list of losses is corrupt, or a newer release has recorded the cause.
     case unknown
   }
@@ -26,6 +28,8 @@ package struct DataLoss: WireStruct {
     case suspected
     /// The leader cannot serve the records, and waits for a replica or the backup. Cannot be acknowledged.
     case repairing
+    /// The replica on `broker` has got lost records back, but other replicas may still lack them. Not reported.
+    case restored
   }
 
   package var cause = Cause.unknown
@@ -40,6 +44,10 @@ package struct DataLoss: WireStruct {
   package var count: Int64 = 0
   /// Milliseconds since 1970.
   package var detectedAt: Int64 = 0
+  /// The broker that has recorded it.
+  package var broker: Int32 = -1
+  /// Identifies this entry in a ``LossSet``. A changed entry gets a new version.
+  package var version = LossSet.Version()
   private var laterFields = UnknownTags()
 
   package init() {}
@@ -59,8 +67,20 @@ package struct DataLoss: WireStruct {
 
   package var name: TopicPartition { TopicPartition(topic, PartitionID(partition)) }
 
+  /// Whether all of the offsets are lost, and known.
+  package var isExact: Bool { !offsets.isEmpty && count == offsets.upperBound - offsets.lowerBound }
+
+  /// Whether both describe the same kind of loss. The checkpoints and the journal can both reveal one lost log end.
+  package func isSameKind(as other: DataLoss) -> Bool {
+    guard name == other.name, group == other.group, state == other.state, offsets.isEmpty == other.offsets.isEmpty,
+      state != .restored || broker == other.broker
+    else { return false }
+    return cause == other.cause || [cause, other.cause].allSatisfy { $0 == .truncated || $0 == .journal }
+  }
+
   /// "offset 4 of posts-0", "offsets 4 to 9 of posts-0".
   package var place: String {
+    if cause == .election { return "any offsets from \(offsets.lowerBound) of \(name)" }
     guard !offsets.isEmpty else { return "unknown offsets" + (topic.isEmpty ? "" : " of \(name)") }
     let last = offsets.upperBound - 1
     return (last == offsets.lowerBound ? "offset \(last)" : "offsets \(offsets.lowerBound) to \(last)") + " of \(name)"
@@ -80,24 +100,11 @@ package struct DataLoss: WireStruct {
     try c.int64(&end)
     try c.int64(&count)
     try c.int64(&detectedAt)
+    try c.int32(&broker)
+    try c.structure(&version)
     try c.tags(&laterFields)
     cause = Cause(rawValue: causeName) ?? .unknown
     state = State(rawValue: stateCode) ?? .lost
     offsets = Offset(min(start, end))..<Offset(end)
-  }
-}
-
-/// The stored form, on a broker's disk and in its backup report. An empty list has no bytes.
-extension [DataLoss] {
-  package var encoded: [UInt8] {
-    var tags = UnknownTags()
-    tags[0] = self
-    return tags.fields.first?.bytes ?? []
-  }
-
-  package init(encoded bytes: [UInt8]) {
-    var tags = UnknownTags()
-    tags.fields = [.init(tag: 0, bytes: bytes)]
-    self = tags[0]
   }
 }

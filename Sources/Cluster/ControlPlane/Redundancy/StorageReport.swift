@@ -1,9 +1,10 @@
 import Primitives
 import Wire
 
-/// A broker's unacknowledged data loss, and the state of its disk. It travels beside its ``PowerReport``.
+/// The data loss that a broker knows of, and the state of its disk. It travels beside its ``PowerReport``.
 package struct StorageReport: WireStruct {
-  package var losses: [DataLoss] = []
+  package var losses = LossSet()
+  package var underRepair: [DataLoss] = []
   /// Whether the broker refuses writes for lack of space.
   package var isDiskFull = false
   private var laterFields = UnknownTags()
@@ -13,7 +14,8 @@ package struct StorageReport: WireStruct {
   package init() {}
 
   package mutating func code(_ c: inout Coder) throws(DecodeError) {
-    try c.structures(&losses)
+    try c.structure(&losses)
+    try c.structures(&underRepair)
     try c.bool(&isDiskFull)
     try c.tags(&laterFields)
   }
@@ -29,7 +31,7 @@ extension DescribeLogDirsResponse {
 
 extension DescribeLogDirsRequest {
   /// Reported losses that the broker is to forget before it responds. This requires ALTER on the cluster.
-  package var acknowledgedLosses: [DataLoss] {
+  package var acknowledgedLosses: [LossSet.Version] {
     get { unknownTags[StorageReport.tag] }
     set { unknownTags[StorageReport.tag] = newValue }
   }

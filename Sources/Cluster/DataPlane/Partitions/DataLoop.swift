@@ -2,6 +2,7 @@ import LogStore
 import Machine
 import Primitives
 import Records
+import Wire
 
 /// The loop of a broker's clients and partitions, with what all its parts share: clock, timer, metadata, logs and
 /// counters. It knows none of these parts.
@@ -31,6 +32,8 @@ package final class DataLoop {
   /// Restarts the broker, because a log that is in use is damaged. As after a kill, the broker leaves ISR and ELR
   /// before it copies the log again.
   package var restart: ((String) -> Void)?
+  /// Sends a request to another broker. The response is nil if none arrives in time.
+  package var askBroker: ((DescribeLogDirsRequest, BrokerID, @escaping (DescribeLogDirsResponse?) -> Void) -> Void)?
   private var tick: LoopTick
 
   package init(_ loop: any Loop, _ cluster: ClusterView, _ storage: LogStore, log: Logger) {
@@ -97,6 +100,8 @@ package final class DataLoop {
   /// Forgets all work, because it holds the loop's parts.
   func release() {
     loop.endOfTurn = nil
+    askBroker = nil
+    storage.defersCompaction = nil
     storage.journal?.release()
     deadlines.release()
     endOfTurn.release()

@@ -2,7 +2,6 @@ import CommitLog
 import LogStore
 import Metadata
 import Primitives
-import Redundancy
 
 /// A log that fails, or turns out to be damaged, while it is in use. `DamagedLog` decides what follows from damage.
 extension HostedPartition {
@@ -59,26 +58,12 @@ extension HostedPartition {
     if let registration = data.cluster.image.partition(id) { apply(registration) }
   }
 
-  /// The ranges that this leader cannot serve until they are repaired.
-  package var rangesUnderRepair: [DataLoss] {
-    guard isLeader else { return [] }
-    return (log.damaged + log.damagedSegments).map { range in
-      var loss = DataLoss(.corrupt, name, range, at: 0)
-      loss.state = .repairing
-      return loss
-    }
-  }
-
-  /// Records that were missing at the start are lost if this replica leads. A mirror fetches them from its source.
-  func resolveSuspectedLoss(_ registration: PartitionRegistration) {
-    let losses = data.storage.losses
-    guard losses.isSuspected(name), registration.hasLeader, registration.isr.contains(data.cluster.nodeID) else {
-      return
-    }
-    guard isLeader, !isMirror else { return losses.dismissSuspected(name) }
-    losses.confirmSuspected(name, logEnd: log.logEndOffset)
-    // One write for all partitions of this turn. The ledger retries it after a failure.
-    data.endOfTurn.add { try? losses.flush() }
+  func wasPatched(_ patch: LogPatch, from source: String) {
+    guard let first = patch.repaired.first, let last = patch.repaired.last else { return }
+    data.log.warn("log repaired from \(source)", "partition=\(name) from=\(first.lowerBound) to=\(last.upperBound)")
+    // A coordinator has loaded the log without these records.
+    observer?.partitionGone(self)
+    observer?.partitionChanged(self)
   }
 
   /// Returns false if the log has failed.
@@ -89,6 +74,9 @@ extension HostedPartition {
         switch effect {
         case .restart: data.restart?("log of \(name) is damaged, and is repaired at the next start")
         case .continueWithout: data.endOfTurn.partitionMoved(self)
+        case .searchReplicas(let hole, let others):
+          let search = ReplicaRepair(self, hole)
+          data.endOfTurn.add { search.ask(others[...], from: hole.lowerBound) }
         default: break
         }
       }

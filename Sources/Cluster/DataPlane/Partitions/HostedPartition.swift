@@ -19,6 +19,10 @@ package final class HostedPartition {
   let observer: (any PartitionObserver)?
   private let notedHighWatermark: NotedHighWatermark
   var repair: DamagedLog
+  /// The lost ranges for which this replica has searched the backup since it was opened.
+  var searchedGaps: [Range<Offset>] = []
+  /// Whether the backup has lost records that could not be inserted.
+  var hasUnfilledGaps = false
   var rules: BatchRules
   private(set) var configuration: TopicConfiguration
   /// Settings of its topic or of the broker have changed, and were not applied yet.
@@ -100,6 +104,7 @@ package final class HostedPartition {
     if registration.leaderEpoch != leaderEpoch { transactionChecks.removeAll() }
     replica.brokerEpoch = data.cluster.brokerEpoch
     if registration.leaderEpoch > leaderEpoch, !prepareMirrorForNewEpoch() { return }
+    recordUncleanElection(registration)
     if let tiers = data.tiers, registration.leader == data.cluster.nodeID, registration.leaderEpoch > leaderEpoch {
       beginToLead(registration, tiers)
     }

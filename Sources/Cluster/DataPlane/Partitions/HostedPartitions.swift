@@ -15,6 +15,7 @@ package final class HostedPartitions {
   private let opener: PartitionOpener
   private let parts: ReplicationParts
   private let scrubber: LogScrubber
+  private let lossReplicator: LossReplicator
   private let controller: any ControllerLink
   private var nextLagCheck = Instant.zero
   private var lastReport: Instant?
@@ -27,6 +28,7 @@ package final class HostedPartitions {
     table = PartitionTable(data, parts)
     opener = PartitionOpener(data, table)
     scrubber = LogScrubber(data, table)
+    lossReplicator = LossReplicator(data)
     metadata = MetadataChanges(data, table, opener, parts.proposals, network)
     // Not weak, because that would make each use of this object slower. `release` removes them.
     data.start { self.tick(at: $0) }
@@ -34,6 +36,9 @@ package final class HostedPartitions {
     data.storage.damageFound = { try? self.find($0.topic, $0.partition.rawValue).get().damageFound(by: .upkeep) }
     data.storage.checkpoints.startWasStored = {
       if let partition = try? self.find($0.topic, $0.partition.rawValue).get() { self.parts.fetchers.report(partition) }
+    }
+    data.storage.defersCompaction = {
+      (try? self.find($0.topic, $0.partition.rawValue).get())?.defersCompaction ?? false
     }
     data.storage.logFailed = { try? self.find($0.topic, $0.partition.rawValue).get().storageFailed($1) }
   }
@@ -97,6 +102,7 @@ package final class HostedPartitions {
       for partition in table.values { partition.ageRecords() }
     }
     parts.flusher.tick(at: moment)
+    lossReplicator.tick(at: moment)
     if isRunning { scrubber.tick() }
     if let tiers = data.tiers { data.loop.timed("upkeep of the bucket") { tiers.tick(at: moment, table.values) } }
   }

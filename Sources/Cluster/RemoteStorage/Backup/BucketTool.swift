@@ -75,10 +75,11 @@ struct BucketTool {
 
   /// The data loss that the image's brokers have reported, and no operator has acknowledged.
   func losses(of image: MetadataImage) throws -> [DataLoss] {
-    try image.sortedBrokers.flatMap { broker -> [DataLoss] in
+    let copies = try image.sortedBrokers.compactMap { broker -> LossSet? in
       let report = try get("\(layout.reports)\(broker.id)").flatMap { try? BackupReport($0.bytes) }
-      return [DataLoss](encoded: report?.losses ?? [])
+      return LossSet(encoded: report?.losses ?? [])
     }
+    return LossSet(merging: copies).lost.filter { $0.group == nil }
   }
 
   /// The settings in the files of the image's brokers. Missing and damaged ones are left out.

@@ -99,11 +99,13 @@ struct RestoredDirectory {
     try directory.write(.recoveryPoint, finished.mapValues(\.upperBound))
     try directory.write(.replication, finished.mapValues(\.upperBound))
     if configuration.nodeID == plan.findings.nodes.brokers.first {
-      let ledger = LossLedger(in: directory.path, bench.files)
+      let ledger = LossLedger(
+        in: directory.path, bench.files, broker: configuration.nodeID, origin: plan.findings.restoredAt)
       let unrestored = plan.findings.partitions.flatMap { partition in
         partition.lost.map { DataLoss(.corrupt, partition.name, $0, at: plan.findings.restoredAt) }
       }
-      ledger.inherit(plan.findings.dataLoss + unrestored)
+      // An interrupted restore may have written them.
+      if !ledger.hasHistory { for loss in plan.findings.dataLoss + unrestored { ledger.recordSoon(loss) } }
       try ledger.flush()
     }
     try directory.markCleanShutdown(brokerEpoch: .none)

@@ -125,7 +125,10 @@ package final class BackupRounds {
         }
         reportTag = nil
         report = (try? result.get()) ?? BackupReport()
-        data.storage.losses.inherit([DataLoss](encoded: report?.losses ?? []))
+        // Only a new disk takes them over: the report may be that of another history.
+        if !data.storage.losses.hasHistory, let losses = LossSet(encoded: report?.losses ?? []) {
+          data.storage.losses.merge(losses)
+        }
         writeReport(catalog: catalog, done)
       }
     }
@@ -143,7 +146,7 @@ package final class BackupRounds {
       next.merge(news)
       let deleted = Set(data.cluster.image.topicsDeletedInBucket)
       next.reached = next.reached.filter { !deleted.contains($0.key.topic) }
-      next.losses = data.storage.losses.unacknowledged.filter { $0.group == nil }.encoded
+      next.losses = data.storage.losses.replicated.encoded
       report = next
       store(next, catalog: catalog, done)
     }

@@ -23,7 +23,8 @@ import Primitives
 /// | is in doubt | this replica is in sync | complete |
 /// | has holes or is in doubt | another replica leads | cut where the doubt begins; the holes are copied |
 ///
-/// A leader gives up a hole once it has searched the backup, and all other replicas wait for its records.
+/// A leader gives up a hole once it has searched the backup, all other replicas wait for its records, and it has copied
+/// the parts that they have. Without space to repair new damage, it restarts only to hand its readers to another replica.
 package struct DamagedLog {
   /// Who found damage in a log that is in use. Later cases are more urgent.
   package enum Finder: Comparable, Sendable {
@@ -43,6 +44,8 @@ package struct DamagedLog {
     case followerWaits(BrokerID, for: Range<Offset>?, others: [BrokerID])
     /// The log has got all that the backup can supply. The next event decides about the remaining holes.
     case backupSearched
+    /// The log has got all that the other replicas have of this hole. Nil if the search has failed.
+    case replicasSearched(Range<Offset>?)
   }
 
   package enum Effect: Equatable {
@@ -55,6 +58,7 @@ package struct DamagedLog {
     case beginMending
     case endMending
     case countAsComplete(losesRecords: Bool)
+    case searchReplicas(Range<Offset>, [BrokerID])
     case continueWithout(Range<Offset>)
   }
 
@@ -64,6 +68,8 @@ package struct DamagedLog {
   private var isReplacement: Bool
   /// Followers that lack damaged records, too, and the offset where these records end.
   private var lacking: [BrokerID: Offset] = [:]
+  private var isSearchingReplicas = false
+  private var searchedHole: Range<Offset>?
   /// Whether a backup may have the records of the holes.
   package private(set) var awaitsBackup: Bool
 
@@ -87,7 +93,15 @@ package struct DamagedLog {
     case .followerWaits(let id, let hole, let others):
       lacking[id] = hole?.upperBound
       guard let hole, !awaitsBackup, others.allSatisfy({ lacking[$0] == hole.upperBound }) else { return [] }
-      return [.continueWithout(hole)]
+      if flaw("holes are not repaired from followers") { searchedHole = hole }
+      if searchedHole?.clamped(to: hole) == hole { return [.continueWithout(hole)] }
+      defer { isSearchingReplicas = true }
+      return isSearchingReplicas ? [] : [.searchReplicas(hole, others)]
+    case .replicasSearched(let hole):
+      isSearchingReplicas = false
+      searchedHole = hole
+      lacking = [:]
+      return []
     case .backupSearched:
       awaitsBackup = false
       return []
@@ -109,7 +123,8 @@ package struct DamagedLog {
         case .consumer: hasOthersInSync
         case .follower: hasOtherReplicas
         }
-      if restarts || !hasOtherReplicas { return [.restart(isUnclean: false)] }
+      let isUseful = log.hasSpaceToMend || (hasOthersInSync && finder ?? .upkeep > .upkeep)
+      if isUseful, restarts || !hasOtherReplicas { return [.restart(isUnclean: false)] }
       // A follower that did not fetch its holes would join the ISR without their records.
       guard log.hasHoles else { return [] }
     }
@@ -117,7 +132,7 @@ package struct DamagedLog {
     guard log.hasHoles || log.doubtfulFrom != nil else { return effects }
     if isInSync {
       effects.append(.endMending)
-      if !log.hasHoles || (!hasOtherReplicas && !awaitsBackup) {
+      if !log.hasHoles || (!hasOtherReplicas && !awaitsBackup && !log.hasNewDamage) {
         effects.append(.countAsComplete(losesRecords: log.hasHoles))
       } else if hasOthersInSync {
         effects.append(.restart(isUnclean: false))
@@ -143,6 +158,7 @@ package struct LogCondition {
   var hasLostItsEnd = false
   var doubtfulFrom: Offset?
   var epochs: [EpochCache.Entry] = []
+  var hasSpaceToMend = true
 
   /// Whether the log has everything that it ever had.
   package var isWhole: Bool { !hasHoles && !hasNewDamage && !hasLostItsEnd && doubtfulFrom == nil }
@@ -152,6 +168,6 @@ extension LogCondition {
   package init(_ log: PartitionLog) {
     self.init(
       hasHoles: !log.damaged.isEmpty, hasNewDamage: log.hasDamageToMend, hasLostItsEnd: log.hasLostItsEnd,
-      doubtfulFrom: log.doubtfulFrom, epochs: log.epochs.entries)
+      doubtfulFrom: log.doubtfulFrom, epochs: log.epochs.entries, hasSpaceToMend: log.hasSpaceToMend)
   }
 }

@@ -53,6 +53,8 @@ package final class LogStore {
   package var damageFound: ((TopicPartition) -> Void)?
   /// Called when retention or compaction failed and the log can no longer be used.
   package var logFailed: ((TopicPartition, LogError) -> Void)?
+  /// Whether compaction must skip a log for now.
+  package var defersCompaction: ((TopicPartition) -> Bool)?
   /// Runs work at the end of the loop's turn, before any output is sent. If nil, the work is done at once.
   package var atEndOfTurn: ((@escaping () -> Void) -> Void)?
   /// The loop that owns this store. It runs work on other threads. Not weak, because a weak reference makes each use of
@@ -91,7 +93,9 @@ package final class LogStore {
     self.log = log
     checkpoints = LogCheckpoints(directory, configuration, log)
     retired = RetiredFolders(directory, configuration, log)
-    losses = LossLedger(in: directory.path, directory.fileSystem)
+    var draw = random.stream("losses")
+    losses = LossLedger(
+      in: directory.path, directory.fileSystem, broker: nodeID, origin: Int64(bitPattern: draw.next()))
   }
 
   private func makeJournal(on loop: any Loop) -> Journal {
@@ -133,7 +137,8 @@ package final class LogStore {
 
   /// Passes an event to a log's state machine, and carries out its decisions.
   ///
-  /// - Returns: the decisions. The caller must carry out `restart`, and wake readers after `continueWithout`.
+  /// - Returns: the decisions. The caller must carry out `restart` and `searchReplicas`, and wake readers after
+  ///   `continueWithout`.
   package func step(
     _ repair: inout DamagedLog, _ event: DamagedLog.Event, of log: PartitionLog, _ name: TopicPartition
   ) throws(LogError) -> [DamagedLog.Effect] {
@@ -158,6 +163,7 @@ package final class LogStore {
       case .countAsComplete(let losesRecords):
         if losesRecords { try giveUp(log.damaged, of: log, name) }
         try log.settleDoubt()
+      case .searchReplicas: break
       case .continueWithout(let hole): try giveUp([hole], of: log, name)
       }
     }
@@ -362,6 +368,8 @@ package final class LogStore {
       nextRetention = moment + (isFirst ? min(interval, .seconds(30)) : interval)
     }
   }
+
+  package var isCompacting: Bool { upkeep?.isCleaning ?? false }
 
   /// Compacts a log now, if that is worth it.
   package func compact(_ name: TopicPartition) { upkeep?.compact(name) }

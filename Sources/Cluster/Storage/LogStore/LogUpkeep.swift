@@ -19,7 +19,7 @@ final class LogUpkeep: @unchecked Sendable {
   private var waiting: [TopicPartition] = []
   /// Compacted logs, in the order in which they are checked for new records.
   private var compacted: ArraySlice<TopicPartition> = []
-  private var isCleaning = false
+  private(set) var isCleaning = false
 
   /// The longest time that one turn spends here.
   private static let turn = TimeSpan.milliseconds(5)
@@ -91,7 +91,7 @@ final class LogUpkeep: @unchecked Sendable {
   private func cleanNext() {
     let end = loop.now + Self.turn
     while !isCleaning, !store.isClosed, let name = compacted.popFirst() {
-      guard let partition = store.open[name] else { continue }
+      guard let partition = store.open[name], store.defersCompaction?(name) != true else { continue }
       do throws(LogError) {
         if let flush = try partition.hasEndedSegmentsToFlush ? partition.beginFlush(.endedSegments) : nil {
           // Compaction must replace older records only by durable ones.

@@ -4,29 +4,42 @@ import Primitives
 import Records
 import Redundancy
 
-/// The data loss that this broker has detected and no operator has acknowledged. It is stored in the log directory.
+/// This broker's copy of the data loss that no operator has acknowledged. It is stored in the log directory, and brokers
+/// exchange it as a `LossSet`.
 package final class LossLedger {
+  /// Rises with every change.
+  package private(set) var revision = 0
   private let files: any FileSystem
   private let path: String
-  private var entries: [TopicPartition: [DataLoss]] = [:]
-  private var isDirty = false
+  private let broker: BrokerID
+  private let origin: Int64
+  private var entries: [TopicPartition: [DataLoss]] = [:] { didSet { revision += 1 } }
+  private var seen: [Int64: Int64] = [:]
+  private var storedRevision = 0
   private var nextWrite = Instant.zero
 
   /// Above this many entries, the ranges of one partition are merged even if they are not adjacent.
   private static let maxExactEntries = 100
 
-  package init(in directory: String, _ files: any FileSystem) {
+  /// - Parameter origin: a number that no other ledger of the cluster has used.
+  package init(in directory: String, _ files: any FileSystem, broker: BrokerID, origin: Int64) {
     self.files = files
+    self.broker = broker
+    self.origin = origin
     path = directory + "/.data_loss"
     guard files.exists(path) else { return }
     let stored = (try? files.contents(of: path, limit: 64 << 20)) ?? []
     let body = Array(stored.dropLast(4))
-    // An unreadable ledger may have had entries, so it counts as a loss of unknown offsets.
-    let losses = Self.withChecksum(body) == stored ? [DataLoss](encoded: body) : [DataLoss()]
-    entries = Dictionary(grouping: losses, by: \.name)
+    if Self.withChecksum(body) == stored, let set = LossSet(encoded: body) {
+      entries = Dictionary(grouping: set.entries, by: \.name)
+      seen = set.seen
+    } else {
+      // An unreadable ledger may have had entries, so it counts as a loss of unknown offsets.
+      recordSoon(DataLoss())
+    }
   }
 
-  package var unacknowledged: [DataLoss] { Self.sorted(entries).filter { $0.state == .lost } }
+  package var unacknowledged: [DataLoss] { replicated.lost }
 
   /// Stores a loss durably. Call it before the evidence is deleted. Recording the same range again changes nothing.
   package func record(_ loss: DataLoss) throws(LogError) {
@@ -36,38 +49,105 @@ package final class LossLedger {
 
   /// Reports a loss at once, and stores it with the next tick or flush. For losses that come in large numbers.
   package func recordSoon(_ loss: DataLoss) {
-    isDirty = true
-    let known = entries[loss.name] ?? []
-    let isExact = loss.group == nil && known.count < Self.maxExactEntries
-    guard let index = known.lastIndex(where: { Self.canMerge($0, loss, isExact: isExact) }) else {
-      return entries[loss.name, default: []].append(loss)
+    var loss = loss
+    if loss.broker < 0 { loss.broker = broker.rawValue }
+    var known = entries[loss.name] ?? []
+    let mergesAny = loss.group != nil || loss.offsets.isEmpty || known.count >= Self.maxExactEntries
+    let touches = { (other: DataLoss) in
+      other.isSameKind(as: loss) && other.offsets.lowerBound <= loss.offsets.upperBound
+        && loss.offsets.lowerBound <= other.offsets.upperBound
     }
-    var merged = known[index]
-    let start = min(merged.offsets.lowerBound, loss.offsets.lowerBound)
-    let end = max(merged.offsets.upperBound, loss.offsets.upperBound)
+    if mergesAny, loss.state != .restored, !known.contains(where: touches),
+      let index = known.lastIndex(where: { $0.isSameKind(as: loss) })
+    {
+      loss = Self.union(known.remove(at: index), loss)
+    }
+    while let index = known.lastIndex(where: touches) { loss = Self.union(known.remove(at: index), loss) }
+    if loss.state != .suspected {
+      loss.version.origin = origin
+      loss.version.sequence = (seen[origin] ?? 0).adding(clamping: 1)
+      seen[origin] = loss.version.sequence
+    }
+    entries[loss.name] = known + [loss]
+  }
+
+  private static func union(_ known: DataLoss, _ new: DataLoss) -> DataLoss {
+    var merged = known
+    let start = min(known.offsets.lowerBound, new.offsets.lowerBound)
+    let end = new.offsets.isEmpty ? start : max(known.offsets.upperBound, new.offsets.upperBound)
     merged.offsets = start..<end
-    merged.count = min(merged.count.adding(clamping: loss.count), end - start)
-    entries[loss.name]?[index] = merged
-  }
-
-  private static func canMerge(_ a: DataLoss, _ b: DataLoss, isExact: Bool) -> Bool {
-    guard a.cause == b.cause, a.state == b.state, a.group == b.group else { return false }
-    return !isExact || (a.offsets.lowerBound <= b.offsets.upperBound && b.offsets.lowerBound <= a.offsets.upperBound)
-  }
-
-  /// Takes over the losses from the backup if the directory has no ledger, as on a replaced or restored disk.
-  package func inherit(_ losses: [DataLoss]) {
-    guard !losses.isEmpty, !files.exists(path) else { return }
-    for loss in losses { recordSoon(loss) }
+    merged.count = min(known.count.adding(clamping: new.count), end - start)
+    return merged
   }
 
   /// Forgets exactly these entries. One that has grown since the operator saw it stays.
-  package func acknowledge(_ losses: [DataLoss]) throws(LogError) {
-    var remaining = entries
-    for loss in losses where loss.state == .lost { remaining[loss.name]?.removeAll { $0 == loss } }
-    guard remaining != entries else { return }
+  package func acknowledge(_ versions: [LossSet.Version]) throws(LogError) {
+    let acknowledged = Set(versions)
+    let remaining = entries.mapValues { losses in
+      Self.withoutUnusedMarks(losses.filter { $0.state != .lost || !acknowledged.contains($0.version) })
+    }
+    guard remaining != entries else { return try flush() }
     try write(remaining)
     entries = remaining.filter { !$0.value.isEmpty }
+    storedRevision = revision
+  }
+
+  // MARK: Replication
+
+  /// False until the cluster's first loss, and on a new disk.
+  package var hasHistory: Bool { !seen.isEmpty }
+
+  /// What other brokers and the backup get. A suspicion concerns only this disk.
+  package var replicated: LossSet { LossSet(Self.sorted(entries).filter { $0.state != .suspected }, seen: seen) }
+
+  package func merge(_ other: LossSet) {
+    let own = replicated
+    let merged = own.merged(with: other)
+    guard merged != own else { return }
+    let suspected = Self.sorted(entries).filter { $0.state == .suspected }
+    entries = Dictionary(grouping: merged.entries + suspected, by: \.name)
+    seen = merged.seen
+  }
+
+  // MARK: Lost records that return from the backup
+
+  /// The corrupt ranges that were given up, and that this replica has not got back. In ascending order.
+  package func gaps(in name: TopicPartition) -> [Range<Offset>] {
+    guard let known = entries[name] else { return [] }
+    let lost = known.filter(Self.isRepairable).map(\.offsets).sorted { $0.lowerBound < $1.lowerBound }
+    return lost.reduce([]) { $0 + [$1].subtracting($0) }.subtracting(restored(name, on: broker))
+  }
+
+  package func noteFilled(_ gap: Range<Offset>, in name: TopicPartition) {
+    var mark = DataLoss(.corrupt, name, gap, at: 0)
+    mark.state = .restored
+    recordSoon(mark)
+  }
+
+  /// Forgets the lost ranges that all replicas have got back. Until then, a failover would lose them again.
+  package func forgetGaps(in name: TopicPartition, filledBy replicas: @autoclosure () -> [BrokerID]) {
+    guard let known = entries[name], known.contains(where: { $0.state == .restored }) else { return }
+    for loss in known where Self.isRepairable(loss) {
+      let lacking = replicas().flatMap { [loss.offsets].subtracting(restored(name, on: $0)) }
+      guard !replicas().isEmpty, ![loss.offsets].subtracting(lacking).isEmpty else { continue }
+      entries[name]?.removeAll { $0 == loss }
+      for rest in lacking { recordSoon(DataLoss(.corrupt, name, rest, at: loss.detectedAt)) }
+      entries[name] = entries[name].map(Self.withoutUnusedMarks)
+    }
+  }
+
+  private func restored(_ name: TopicPartition, on broker: BrokerID) -> [Range<Offset>] {
+    (entries[name] ?? []).filter { $0.state == .restored && $0.broker == broker.rawValue }.map(\.offsets)
+  }
+
+  private static func isRepairable(_ loss: DataLoss) -> Bool {
+    loss.state == .lost && loss.cause == .corrupt && loss.isExact
+  }
+
+  private static func withoutUnusedMarks(_ losses: [DataLoss]) -> [DataLoss] {
+    losses.filter { mark in
+      mark.state != .restored || losses.contains { isRepairable($0) && $0.offsets.overlaps(mark.offsets) }
+    }
   }
 
   // MARK: Records that another replica or the backup may have
@@ -100,7 +180,7 @@ package final class LossLedger {
   /// The backup has extended a truncated log by these offsets.
   package func noteRestored(_ offsets: Range<Offset>, of name: TopicPartition) {
     keepOffsets(of: name, from: offsets.upperBound) {
-      [.truncated, .journal].contains($0.cause) && $0.offsets.lowerBound >= offsets.lowerBound
+      [.truncated, .journal, .election].contains($0.cause) && $0.offsets.lowerBound >= offsets.lowerBound
     }
   }
 
@@ -108,12 +188,12 @@ package final class LossLedger {
   private func keepOffsets(of name: TopicPartition, from start: Offset, where matches: (DataLoss) -> Bool) {
     guard let matching = entries[name]?.filter(matches), !matching.isEmpty else { return }
     entries[name]?.removeAll(where: matches)
-    isDirty = true
     // An empty range stands for unknown offsets, which only catching up with a leader can rule out.
     for loss in matching where loss.offsets.isEmpty && start < Offset(.max) {
-      recordSoon(DataLoss(loss.cause, name, loss.offsets, at: loss.detectedAt))
+      let unknown = loss.cause == .election ? start..<start : loss.offsets
+      recordSoon(DataLoss(loss.cause, name, unknown, at: loss.detectedAt))
     }
-    for loss in matching where loss.offsets.upperBound > start {
+    for loss in matching where !loss.offsets.isEmpty && loss.offsets.upperBound > start {
       let rest = max(start, loss.offsets.lowerBound)..<loss.offsets.upperBound
       recordSoon(DataLoss(loss.cause, name, rest, at: loss.detectedAt))
     }
@@ -123,19 +203,19 @@ package final class LossLedger {
 
   /// Writes at most once a second. A failed write is retried.
   func tick(at now: Instant) {
-    guard isDirty, now >= nextWrite else { return }
+    guard revision != storedRevision, now >= nextWrite else { return }
     nextWrite = now + .seconds(1)
     try? flush()
   }
 
   package func flush() throws(LogError) {
-    if isDirty { try write(entries) }
+    if revision != storedRevision { try write(entries) }
   }
 
   private func write(_ entries: [TopicPartition: [DataLoss]]) throws(LogError) {
-    let losses = Self.sorted(entries)
+    let losses = LossSet(Self.sorted(entries), seen: seen)
     do { try files.replace(path, with: Self.withChecksum(losses.encoded), durable: true) } catch { throw .file(error) }
-    isDirty = false
+    storedRevision = revision
   }
 
   private static func sorted(_ entries: [TopicPartition: [DataLoss]]) -> [DataLoss] {

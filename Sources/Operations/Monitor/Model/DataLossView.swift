@@ -4,6 +4,7 @@ import Redundancy
 
 /// A range of offsets that a broker reports as lost or corrupt.
 public struct DataLossView: Codable, Sendable, Equatable {
+  /// The broker that has detected it.
   public var broker: Int32
   /// Empty if unknown.
   public var topic: String
@@ -15,7 +16,7 @@ public struct DataLossView: Codable, Sendable, Equatable {
   public var lastOffset: Int64?
   /// How many offsets in that range are affected.
   public var count: Int64
-  /// `corrupt`, `truncated`, `journal`, `power`, `dropped`, `expired` or `unknown`.
+  /// `corrupt`, `truncated`, `journal`, `power`, `dropped`, `expired`, `election` or `unknown`.
   public var cause: String
   /// Whether a replica or the backup may still supply the records.
   public var isRepairing: Bool
@@ -24,8 +25,8 @@ public struct DataLossView: Codable, Sendable, Equatable {
   /// "offsets 4 to 9 of posts-0".
   public var place: String
 
-  package init(_ loss: DataLoss, broker: Int32) {
-    self.broker = broker
+  package init(_ loss: DataLoss) {
+    broker = loss.broker
     topic = Phrase.clean(loss.topic)
     partition = loss.partition
     group = loss.group.map(Phrase.clean)
@@ -38,9 +39,10 @@ public struct DataLossView: Codable, Sendable, Equatable {
     place = Phrase.clean(loss.place)
   }
 
-  /// In the order of the brokers' ids.
+  /// Each loss once, and then the ranges that await repair.
   package static func all(in reports: [Int32: StorageReport]) -> [DataLossView] {
-    reports.sorted { $0.key < $1.key }.flatMap { broker, report in report.losses.map { Self($0, broker: broker) } }
+    let sorted = reports.sorted { $0.key < $1.key }.map(\.value)
+    return (LossSet(merging: sorted.map(\.losses)).lost + sorted.flatMap(\.underRepair)).map { Self($0) }
   }
 
   package var json: JSON {

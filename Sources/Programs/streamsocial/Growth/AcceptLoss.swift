@@ -65,7 +65,8 @@ enum AcceptLoss {
     let step = hasBucket ? "take their records from the bucket, and give up the rest" : "give up all their records"
     let end =
       commands.arguments[discard]
-      ? "These partitions begin again \(kept). For more replicas: \(commands.place.command("replicate"))"
+      ? "These partitions begin again \(kept). For more replicas: \(commands.place.command("replicate"))\n"
+        + "To stop reporting the loss: \(commands.place.command("losses --acknowledge"))"
       : "These partitions wait for the old disk. To \(step) for good: \(again)"
     return table.rendered() + "\n\n" + end
   }

@@ -16,8 +16,8 @@ enum Losses {
   static let command: Command = Command(
     "losses", summary: "List lost or corrupt offset ranges, and acknowledge data loss",
     discussion: """
-      A broker reports each range that neither a replica nor the backup could repair, until you acknowledge it. Only
-      running brokers are asked. The exit code is 10 while a range is reported.
+      Every broker stores each range that neither a replica nor the backup could repair, until you acknowledge it. The
+      exit code is 10 while a range is reported.
       """,
     options: [acknowledge.spec] + NodeCommands.options,
     examples: [Example("streamsocial losses --acknowledge", "lists the ranges, and clears them from `status`")]
@@ -26,7 +26,7 @@ enum Losses {
     let cluster = RemoteCluster(
       servers: try SharedOptions.servers(arguments), timeout: SharedOptions.patience(arguments))
     let before = try await reports(of: cluster)
-    let seen = arguments[acknowledge] ? before.values.flatMap(\.losses) : []
+    let seen = arguments[acknowledge] ? versions(in: before) : []
     let remaining = DataLossView.all(in: seen.isEmpty ? before : try await reports(of: cluster, acknowledging: seen))
     let acknowledged = seen.isEmpty ? [] : DataLossView.all(in: before).filter { !$0.isRepairing }
     commands.show(
@@ -35,8 +35,12 @@ enum Losses {
     return remaining.isEmpty ? .success : .unhealthy
   }
 
+  private static func versions(in reports: [Int32: StorageReport]) -> [LossSet.Version] {
+    Set(reports.values.flatMap(\.losses.lost).map(\.version)).sorted()
+  }
+
   private static func reports(
-    of cluster: RemoteCluster, acknowledging losses: [DataLoss] = []
+    of cluster: RemoteCluster, acknowledging losses: [LossSet.Version] = []
   ) async throws -> [Int32: StorageReport] {
     let reports = try await cluster.ask { access in
       var request = DescribeLogDirsRequest.forMirrors

@@ -44,13 +44,16 @@ final class PartitionTier {
     return leadership
   }
 
-  private var needsRepair: Bool { partition.awaitsRepairFromBackup && data.cluster.knowsHistory }
+  private var needsRepair: Bool {
+    (partition.awaitsRepairFromBackup || !partition.fillableGaps.isEmpty) && data.cluster.knowsHistory
+  }
 
   func hasWork(at now: Instant) -> Bool {
     guard partition.isServed else { return false }
     if now >= partition.awaitsBucketUntil ?? .distantFuture || !partition.isLeader { partition.awaitsBucketUntil = nil }
     if case .refused = tiers.ownership { partition.awaitsBucketUntil = nil }
     if partition.isLeader || log.copiedUpTo >= leaderStart ?? .zero { leaderStart = nil }
+    partition.forgetFilledGaps()
     if now >= nextRetention, tiers.ownership != .unknown { applyRetention(at: now) }
     guard leaderStart != nil || needsRepair || uploads?.hasStep(at: now) == true else {
       if uploads?.isHalted != true { backoff = nil }

@@ -47,13 +47,14 @@ final class LogsHandler {
   private var storageReport: StorageReport {
     let storage = partitions.data.storage
     var report = StorageReport()
-    report.losses = storage.losses.unacknowledged + partitions.all.flatMap(\.rangesUnderRepair).sorted { $0.name < $1.name }
+    report.losses = storage.losses.replicated
+    report.underRepair = partitions.all.flatMap(\.rangesUnderRepair).sorted { $0.name < $1.name }
     report.isDiskFull = storage.room.isFull
     return report
   }
 
   /// Returns the error, if there is one.
-  private func acknowledge(_ losses: [DataLoss], _ context: RequestContext) -> ErrorCode? {
+  private func acknowledge(_ losses: [LossSet.Version], _ context: RequestContext) -> ErrorCode? {
     guard !losses.isEmpty else { return nil }
     guard context.access?.allowsOnCluster(.alter) != false else { return .clusterAuthorizationFailed }
     do throws(LogError) { try partitions.data.storage.losses.acknowledge(losses) } catch { return .kafkaStorageError }
@@ -61,8 +62,31 @@ final class LogsHandler {
     return nil
   }
 
+  /// Nil unless it is one of the requests between brokers.
+  private func answerBroker(_ context: RequestContext, _ request: DescribeLogDirsRequest) -> DescribeLogDirsResponse? {
+    let losses = request.replicatedLosses
+    let read = request.unknownTags.replicaRead
+    guard losses != nil || read != nil else { return nil }
+    guard context.access?.allowsOnCluster(.clusterAction) != false else {
+      return DescribeLogDirsResponse(.clusterAuthorizationFailed)
+    }
+    // The next tick stores them. After a crash, they are sent again.
+    if let losses { partitions.data.storage.losses.merge(losses) }
+    var response = DescribeLogDirsResponse()
+    if var read {
+      let partition = partitions[TopicIDPartition(read.topicID, PartitionID(read.partition))]
+      guard let batches = partition?.batches(for: read) else { return DescribeLogDirsResponse(.kafkaStorageError) }
+      read.batches = batches
+      response.unknownTags.replicaRead = read
+    }
+    return response
+  }
+
   func describeLogDirs(_ context: RequestContext, _ request: DescribeLogDirsRequest) {
-    if let code = acknowledge(request.acknowledgedLosses, context) { return context.reply(DescribeLogDirsResponse(code)) }
+    if let response = answerBroker(context, request) { return context.reply(response) }
+    if let code = acknowledge(request.acknowledgedLosses, context) {
+      return context.reply(DescribeLogDirsResponse(code))
+    }
     if request.wantsMirrors {
       let isBucketMissing = isBucketMissing
       let storageReport = storageReport

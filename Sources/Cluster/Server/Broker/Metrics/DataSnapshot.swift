@@ -62,7 +62,7 @@ extension BrokerRole {
     result.shareSessions = handlers.shareFetch.sessionCount
     result.mirrors = handlers.mirrors.statuses
     result.bucket = backup?.figures
-    let losses = data.storage.losses.unacknowledged
+    let losses = data.countedLosses
     result.lostRanges = losses.count { $0.group == nil }
     result.shareLosses = losses.filter { $0.group != nil }
     result.fetchSessions = handlers.fetchSessions.cache.count

@@ -79,7 +79,9 @@ struct BrokerHandlers {
     shareFetch = ShareFetchHandler(sharing)
     shareGroups = ShareGroupsHandler(view, groupHost, sharing.positions)
     shareErrands = ShareErrandRunner(groupHost, sharing)
-    channels = [verifier.calls.channels, transactionHost.markers.calls.channels] + sharing.channels
+    let repairs = BrokerChannels(data, network, purpose: "repair")
+    data.askBroker = { repairs.send($0, to: $1, $2) }
+    channels = [repairs, verifier.calls.channels, transactionHost.markers.calls.channels] + sharing.channels
     offsets = OffsetsHandler(view, groupHost, verifier)
     filePasswords = FilePasswords(directory.configuration, view, controller)
     forwarding = ForwardingHandler(data, controller)
@@ -112,5 +114,6 @@ struct BrokerHandlers {
     transactions.host.release()
     verifier.calls.release()
     forwarding.release()
+    for one in channels { one.release() }
   }
 }

@@ -1,4 +1,5 @@
 import LogStore
+import Partitions
 import Primitives
 import Redundancy
 import Sharing
@@ -17,7 +18,7 @@ final class ShareReporter {
     let ledger = handler.parts.data.storage.losses
     // An alert that was shown must survive a crash. The ledger retries a failed write.
     try? ledger.flush()
-    for loss in ledger.unacknowledged {
+    for loss in handler.parts.data.countedLosses {
       guard let group = loss.group else { continue }
       var report = reports[group] ?? ShareReport()
       report.group = group

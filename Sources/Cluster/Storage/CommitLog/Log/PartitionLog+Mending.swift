@@ -14,6 +14,13 @@ extension PartitionLog {
     return hole.lowerBound > segments[0].baseOffset ? epochs.epoch(at: hole.lowerBound - 1) : nil
   }
 
+  /// Whether the next start can split the segments with new damage.
+  package var hasSpaceToMend: Bool {
+    damagedSegments.allSatisfy {
+      LogRepair.hasSpace(for: segments[segmentIndex(for: $0.lowerBound)], in: directory, fileSystem)
+    }
+  }
+
   /// Corrects epochs that the partition has not reached yet. They come from a flipped bit in the last batch, because no
   /// checksum covers epochs. A follower with such an epoch could not fetch, and a leader could not begin a lower one.
   ///
@@ -166,8 +173,9 @@ extension PartitionLog {
     try afterFailureStop { () throws(LogError) in
       var index = segmentIndex(for: offset)
       let before = segments[index]
-      if before.size > 0, before.size + bytes.count > min(config.segmentBytes, Int(Int32.max))
-        || last.lastOffset - before.baseOffset > Int64(Int32.max)
+      if before.size > 0,
+        before.size + bytes.count > min(config.segmentBytes, Int(Int32.max))
+          || last.lastOffset - before.baseOffset > Int64(Int32.max)
       {
         try before.sealIndexes()
         try before.sync()

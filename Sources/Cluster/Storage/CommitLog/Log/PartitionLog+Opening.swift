@@ -34,7 +34,7 @@ extension PartitionLog {
       segments = [try opener.makeSegment(at: logStartOffset ?? .zero)]
     }
     let bytesFound = segments.reduce(0) { $0 + $1.size }
-    if recovery.repairs { try opener.mendNoted(&segments, recoveryPoint: recoveryPoint, recovery) }
+    let unmended = try recovery.repairs ? opener.mendNoted(&segments, recoveryPoint: recoveryPoint, recovery) : []
     var epochs = try opener.epochs()
     let damagedEpochs = epochs == nil
     var start = logStartOffset
@@ -69,6 +69,10 @@ extension PartitionLog {
     log.hasLostItsEnd = segments.reduce(0) { $0 + $1.size } < bytesFound
     // This includes damage that an earlier process found but did not repair.
     if recovery.repairs { log.damaged = try opener.holes(between: segments) }
+    for base in unmended where base < found.end {
+      log.damagedSegments.append(base..<(segments.first { $0.baseOffset > base }?.baseOffset ?? found.end))
+    }
+    if log.hasDamageToMend { try log.writeDamage() }
     if let first = found.firstScanned { log.recoveredBytes = segments[first...].reduce(0) { $0 + $1.size } }
     if log.logStartOffset > log.logEndOffset {
       // All data is below the log's start, so it was deleted.

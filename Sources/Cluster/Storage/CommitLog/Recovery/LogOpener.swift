@@ -176,17 +176,25 @@ final class LogOpener {
   }
 
   /// Repairs the segments in the damage note. An earlier process found that they are damaged.
+  ///
+  /// - Returns: the base offsets of the segments that stay damaged for lack of space.
   func mendNoted(
     _ segments: inout [LogSegment], recoveryPoint: Offset, _ recovery: LogRecovery
-  ) throws(LogError) {
+  ) throws(LogError) -> [Offset] {
+    var deferred: [Offset] = []
     for range in damage.read() {
       var index = max(0, segments.lastIndex { $0.baseOffset <= range.lowerBound } ?? 0)
+      if range.isEmpty, !LogRepair.hasSpace(for: segments[index], in: directory, fileSystem) {
+        deferred.append(segments[index].baseOffset)
+        continue
+      }
       repeat {
         // The earlier process found the damage while the page cache was complete. So no power failure caused it.
         _ = try examine(&segments, at: index, EpochCache(), recoveryPoint, recovery, isIntact: true)
         index += 1
       } while index < segments.count && segments[index].baseOffset < range.upperBound
     }
+    return deferred
   }
 
   /// The gaps between segments, in the ranges of the damage note.

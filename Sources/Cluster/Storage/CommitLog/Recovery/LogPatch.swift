@@ -11,8 +11,9 @@ package struct LogPatch: @unchecked Sendable {
   fileprivate let fileSystem: any FileSystem
   fileprivate let generation: Int
   fileprivate let isCompacted: Bool
+  fileprivate let keepsPlaceholders: Bool
   /// The offsets of each staged file, in ascending order.
-  fileprivate var runs: [Range<Offset>] = []
+  package private(set) var runs: [Range<Offset>] = []
   fileprivate var hasTransactions = false
   /// The offsets that are no longer missing once the patch is applied.
   package private(set) var repaired: [Range<Offset>] = []
@@ -27,7 +28,7 @@ package struct LogPatch: @unchecked Sendable {
     var found: [(offsets: Range<Offset>, bytes: Range<Int>)] = []
     var batches = RecordBatchSequence(bytes)
     while let (header, batch) = try? batches.next() {
-      guard range.contains(header.lastOffset) else { continue }
+      guard range.contains(header.lastOffset), keepsPlaceholders || !header.isPlaceholder else { continue }
       if header.isTransactional { hasTransactions = true }
       var start = (offset: header.baseOffset, position: batches.position - batch.count)
       if let run = found.last, continues(run.offsets, with: header) {
@@ -37,10 +38,18 @@ package struct LogPatch: @unchecked Sendable {
       found.append((start.offset..<header.nextOffset, start.position..<batches.position))
     }
     for run in found {
-      let file = try fileSystem.open(stem(of: run.offsets) + ".log.cleaned", create: true)
-      try file.truncate(to: 0)
-      try file.write(UnsafeRawBufferPointer(rebasing: bytes[run.bytes]), at: 0)
-      try file.sync()
+      let path = stem(of: run.offsets) + ".log.cleaned"
+      do throws(FileError) {
+        let file = try fileSystem.open(path, create: true)
+        try file.truncate(to: 0)
+        try file.write(UnsafeRawBufferPointer(rebasing: bytes[run.bytes]), at: 0)
+        try file.sync()
+      } catch {
+        // On a full disk, these files would hold the last free space.
+        try? fileSystem.unlink(path)
+        discard()
+        throw error
+      }
       runs.append(run.offsets)
     }
     repaired += isCompacted ? [range] : found.map(\.offsets)
@@ -60,8 +69,11 @@ package struct LogPatch: @unchecked Sendable {
 }
 
 extension PartitionLog {
-  package func beginPatch() -> LogPatch {
-    LogPatch(directory: directory, fileSystem: fileSystem, generation: truncations, isCompacted: config.compacts)
+  /// - Parameter keepsPlaceholders: whether to stage the empty batches that stand for lost records.
+  package func beginPatch(keepsPlaceholders: Bool = true) -> LogPatch {
+    LogPatch(
+      directory: directory, fileSystem: fileSystem, generation: truncations, isCompacted: config.compacts,
+      keepsPlaceholders: keepsPlaceholders)
   }
 
   /// Returns false, and changes nothing, if the patch no longer fits between the segments.
@@ -74,9 +86,41 @@ extension PartitionLog {
       if patch.hasTransactions, let first = patch.runs.first { try rebuildTransactions(from: first.lowerBound) }
       // This also syncs the directory.
       try writeEpochs(durable: true)
-      for range in patch.repaired { damaged = damaged.flatMap { $0.subtracting(range) } }
+      damaged = damaged.subtracting(patch.repaired)
       try writeDamage()
       listSegments()
+    }
+    return true
+  }
+
+  /// Like `apply`, for holes that were given up. It replaces their placeholders and empty segments.
+  package func applyToGaps(_ patch: LogPatch, now: Int64) throws(LogError) -> Bool {
+    try checkUsable()
+    guard patch.generation == truncations, !isMending, replacement == nil else { return false }
+    for run in patch.runs where try !canVacate(run) { return false }
+    try afterFailureStop { () throws(LogError) in
+      for run in patch.runs {
+        let index = segmentIndex(for: run.lowerBound)
+        while segments[index + 1].baseOffset < run.upperBound { try segments.remove(at: index + 1).delete() }
+        guard let (header, position) = try segments[index].find(run.lowerBound) else { continue }
+        try segments[index].truncate(at: position, offset: header.baseOffset)
+        try segments[index].sealIndexes()
+        try segments[index].sync()
+      }
+    }
+    return try apply(patch, now: now)
+  }
+
+  /// Whether only closed segments reach into the run, and have nothing but placeholders from its start on.
+  private func canVacate(_ run: Range<Offset>) throws(LogError) -> Bool {
+    let last = segmentIndex(for: run.upperBound - 1)
+    guard run.lowerBound >= segments[0].baseOffset, last + 1 < segments.count else { return false }
+    for segment in segments[segmentIndex(for: run.lowerBound)...last] {
+      var next = run.lowerBound
+      while let (header, _) = try segment.find(max(next, segment.baseOffset)) {
+        guard header.isPlaceholder, header.nextOffset <= run.upperBound else { return false }
+        next = header.nextOffset
+      }
     }
     return true
   }
@@ -110,6 +154,17 @@ extension PartitionLog {
     try loadProducers(trustedUpTo: bases[0], rebuilding: Set(bases))
     for segment in affected where segment.hasTransactionIndex { try segment.sync() }
     isDirty = true
+  }
+}
+
+extension RecordBatchHeader {
+  /// See ``PartitionLog/markLostEnd(_:now:)``.
+  fileprivate var isPlaceholder: Bool { recordCount == 0 && !hasProducerID }
+}
+
+extension [Range<Offset>] {
+  package func subtracting(_ others: Self) -> Self {
+    others.reduce(self) { rest, other in rest.flatMap { $0.subtracting(other) } }
   }
 }
 

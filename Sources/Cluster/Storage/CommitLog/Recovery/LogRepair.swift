@@ -180,6 +180,11 @@ struct LogRepair {
     return header.nextOffset
   }
 
+  /// A split may copy nearly the whole segment.
+  static func hasSpace(for segment: LogSegment, in directory: String, _ files: any FileSystem) -> Bool {
+    files.space(at: directory).map { $0.freeBytes > Int64(segment.size) } ?? true
+  }
+
   /// Keeps the first group in this segment if it begins there. Returns durable segments with the other groups.
   func split(by opener: LogOpener) throws(LogError) -> [LogSegment] {
     let keepsFirst = stretches.first?.bytes.lowerBound == 0

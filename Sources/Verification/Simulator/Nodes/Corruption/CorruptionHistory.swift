@@ -10,9 +10,11 @@ import Wire
 ///
 /// - D1: the bucket keeps every batch that it had before the damage.
 /// - D2: a batch that the bucket has is served again.
-/// - D3: every other acknowledged batch is served or reported as lost, until the loss is acknowledged.
+/// - D3: every other acknowledged batch is served or reported as lost, until the loss is acknowledged. Neither a
+///   replaced disk nor a broker that misses the acknowledgement changes that.
 /// - D4: a consumer gets only batches that were written.
 /// - D5: all replicas get back in sync, writes succeed, and consumers reach the log's end.
+/// - D6: a batch that is intact on any replica is served again.
 final class CorruptionHistory {
   let cluster: NodeCluster
   private(set) var counters = CorruptionSimulation.Counters()
@@ -56,10 +58,14 @@ final class CorruptionHistory {
     let backedUp = batchesInBucket
 
     try damageAllReplicas()
+    let intact = try intactBatches(among: acknowledged)
     useBucket(world.backup == .complete || world.backup == .lagging)
     try pass(.seconds(3))
     cluster.bucket?.isAway = false
-    try require(try consume().allSatisfy(acknowledged.contains), "D4: a consumer got a corrupt batch")
+    let remaining = try consume()
+    try require(remaining.allSatisfy(acknowledged.contains), "D4: a consumer got a corrupt batch")
+    let isAcknowledged = world.backup == .detached && world.acknowledgesEarly
+    if isAcknowledged { try checkReports(missing: acknowledged.filter { !remaining.contains($0) }) }
     try stopAll()
     useBucket(world.backup != .none)
     // So much that the leader merges the old pieces with the new records.
@@ -67,11 +73,14 @@ final class CorruptionHistory {
     try awaitBackup()
     try require(backedUp.allSatisfy(batchesInBucket.contains), "D1: the bucket has lost a batch")
     let served = try consume()
-    try require(world.backup == .detached || backedUp.allSatisfy(served.contains), "D2: a batch was not repaired")
+    try require(intact.allSatisfy(served.contains), "D6: a batch that a replica had was given up")
+    guard !isAcknowledged else { return }
+    try require(backedUp.allSatisfy(served.contains), "D2: a batch was not repaired")
     try checkReports(missing: acknowledged.filter { !served.contains($0) })
   }
 
   private func checkReports(missing: [StoredBatch]) throws {
+    if world.replicas > 1, let detector = try reportedLosses().first?.broker { try replaceDisk(of: Int(detector) - 1) }
     let losses = try reportedLosses()
     for offset in missing.map(\.header.baseOffset) {
       try require(losses.contains { $0.offsets.contains(offset) }, "D3: offset \(offset) is lost, but not reported")
@@ -80,12 +89,36 @@ final class CorruptionHistory {
     counters.reportedLosses = losses.count
     counters.fullRepairs = losses.isEmpty ? 1 : 0
     guard !losses.isEmpty else { return }
-    _ = try reportedLosses(acknowledging: losses)
+    var request = DescribeLogDirsRequest.forMirrors
+    request.acknowledgedLosses = losses.map(\.version)
+    let index = Int.random(in: cluster.nodes.indices, using: &random)
+    try wait("a broker takes the acknowledgement") { cluster.ask(index, request, version: 4)?.errorCode == 0 }
     try stopAll()
+    _ = try reportedLosses()
+    try pass(.seconds(2))
     try require(try reportedLosses().isEmpty, "D3: an acknowledged loss is reported again")
   }
 
   // MARK: Damage
+
+  private func intactBatches(among batches: [StoredBatch]) throws -> [StoredBatch] {
+    let segments = try cluster.hosts.map(\.disk).filter { $0.exists(Self.folder) }.flatMap { disk in
+      try disk.list(Self.folder).filter { $0.hasSuffix(".log") }.map { try disk.contents(of: "\(Self.folder)/\($0)") }
+    }
+    return batches.filter { batch in segments.contains { $0.contains(batch.bytes) } }
+  }
+
+  /// Removes what a new disk would lack: the replica and the ledger.
+  private func replaceDisk(of index: Int) throws {
+    try stopAll()
+    try deleteReplica(on: cluster.hosts[index].disk)
+    try cluster.hosts[index].disk.unlink("/data/.data_loss")
+  }
+
+  private func deleteReplica(on disk: MemoryFileSystem) throws {
+    for name in try disk.list(Self.folder) { try disk.unlink("\(Self.folder)/\(name)") }
+    try disk.removeDirectory(Self.folder)
+  }
 
   private func damageAllReplicas() throws {
     // A running broker verifies only batches that it has not just written.
@@ -98,8 +131,7 @@ final class CorruptionHistory {
     for disk in cluster.hosts.map(\.disk) where disk.exists(Self.folder) {
       var draw = RandomSource(seed: world.isCorrelated ? commonSeed : random.next())
       if deletesFolders {
-        for name in try disk.list(Self.folder) { try disk.unlink("\(Self.folder)/\(name)") }
-        try disk.removeDirectory(Self.folder)
+        try deleteReplica(on: disk)
         counters.deletedFolders += 1
       } else {
         try damageSegment(on: disk, onlyFlips: isOnline, using: &draw)
@@ -185,15 +217,15 @@ final class CorruptionHistory {
     return batches.filter { $0.header.recordCount != 0 }
   }
 
-  private func reportedLosses(acknowledging seen: [DataLoss] = []) throws -> [DataLoss] {
-    var request = DescribeLogDirsRequest.forMirrors
-    request.acknowledgedLosses = seen
+  /// The entries of all brokers, not merged.
+  private func reportedLosses() throws -> [DataLoss] {
+    let request = DescribeLogDirsRequest.forMirrors
     var reports: [StorageReport] = []
     try wait("all brokers report") {
       reports = cluster.nodes.indices.compactMap { cluster.ask($0, request, version: 4)?.storage }
       return reports.count == cluster.nodes.count && leader != nil
     }
-    return reports.flatMap(\.losses)
+    return reports.flatMap { $0.losses.lost + $0.underRepair }
   }
 
   // MARK: The cluster

@@ -17,6 +17,8 @@ package struct CorruptionSimulation: FlawedSimulation {
     var compacts: Bool
     /// Whether all replicas are damaged in the same way.
     var isCorrelated: Bool
+    /// Whether the operator acknowledges the loss before a detached bucket returns. Then nothing repairs it.
+    var acknowledgesEarly: Bool
   }
 
   package struct Counters: SimulationCounters {
@@ -38,19 +40,27 @@ package struct CorruptionSimulation: FlawedSimulation {
     self.seed = seed
     var draw = RandomSource(seed: seed).stream("corruption")
     let backup = World.Backup.allCases[Int(seed % UInt64(World.Backup.allCases.count))]
-    // A compacted log replaces its backup as a whole, so only a repair protects it.
+    let replicas: Int16 = draw.chance(0.5) ? 1 : 3
+    let compacts = draw.chance(0.3)
     world = World(
-      backup: backup, replicas: draw.chance(0.5) ? 1 : 3, compacts: draw.chance(0.3) && backup != .detached,
-      isCorrelated: draw.chance(0.7))
+      backup: backup, replicas: replicas, compacts: compacts,
+      isCorrelated: draw.chance(0.7), acknowledgesEarly: draw.chance(0.3) && !compacts)
   }
 
   package static let flaws: [SimulatedFlaw<World>] = [
     SimulatedFlaw("a hole is uploaded over the backup", noticedBy: ["D1"]) {
       $0.backup = .detached
       $0.compacts = false
+      $0.acknowledgesEarly = true
     },
     SimulatedFlaw("holes are not repaired from the backup", noticedBy: ["D1", "D2"]) { $0.backup = .complete },
     SimulatedFlaw("data loss is not recorded", noticedBy: ["D3"]) { $0.backup = .none },
+    SimulatedFlaw("only one broker stores a loss", noticedBy: ["D3"]) { $0.backup = .none },
+    SimulatedFlaw("holes are not repaired from followers", noticedBy: ["D6"]) {
+      $0.backup = .none
+      $0.replicas = 3
+      $0.isCorrelated = false
+    },
     SimulatedFlaw("a single replica serves corrupt batches", noticedBy: ["D4"]) { $0.replicas = 1 },
     SimulatedFlaw("nothing follows a lost end", noticedBy: ["D5"]) { $0.backup = .none },
   ]
