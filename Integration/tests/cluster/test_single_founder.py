@@ -209,5 +209,7 @@ def test_an_only_replica_waits_for_its_disk_or_for_the_operator(nodes):
     (loss,) = start_without_disk()["lost_replicas"]
     assert run(PROGRAM, "nodes", "accept-loss", 2, "-b", nodes.server(1)).code == 10
     nodes.ask("nodes", "accept-loss", 2, "--discard")
+    until(lambda: len(nodes.status()["data_loss"]) == len(loss["partitions"]), 30, "the loss is recorded")
+    nodes.ask("losses", "--acknowledge")
     nodes.healthy()
     assert len(nodes.posts()) == 3 - len(loss["partitions"])

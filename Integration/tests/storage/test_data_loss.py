@@ -1,5 +1,6 @@
 """Damage on every replica is repaired from the backup, or reported until an operator acknowledges it."""
 
+import contextlib
 import json
 import shutil
 import time
@@ -7,7 +8,9 @@ import time
 import pytest
 
 from support.services import bucket as store
+from support.cluster import Cluster
 from support.commands import ok, run
+from support.disks import SmallDisk
 from support.paths import PROGRAM
 from support.waiting import until
 
@@ -111,3 +114,102 @@ def test_a_loss_survives_a_restart_and_a_restore(start_cluster, buckets):
     assert lost_ranges(cluster.status()) == [("posts", 1, 1)]
     cli(cluster, "losses", "--acknowledge")
     assert lost_ranges(next_backup(cluster)) == []
+
+
+def corrupt(cluster, broker, *values):
+    cluster.tolerates_loss = True
+    for segment in cluster.log_directory(broker).glob("posts-0/*.log"):
+        for value in values:
+            segment.write_bytes(segment.read_bytes().replace(value.encode(), value.upper().encode()))
+
+
+def test_only_what_all_replicas_lack_is_lost_and_no_single_broker_decides_about_the_report(start_cluster):
+    cluster = with_posts(start_cluster())
+    write(cluster, "pay400", "pay500")
+    cluster.down()
+    corrupt(cluster, 1, "pay100", "pay200", "pay300")
+    corrupt(cluster, 2, "pay200", "pay300", "pay400")
+    corrupt(cluster, 3, "pay300", "pay400")
+    cluster.up()
+    assert read(cluster) == ["pay100", "pay200", "pay400", "pay500"]
+    (loss,) = cluster.status()["data_loss"]
+    until(lambda: len(list(cluster.directory.glob("broker-*/data/.data_loss"))) == 3, 30, "all brokers store it")
+
+    cluster.kill(loss["broker"])
+    shutil.rmtree(cluster.log_directory(loss["broker"]))
+    cluster.start(loss["broker"])
+    assert lost_ranges(cluster.wait_until_healthy()) == [("posts", 2, 2)]
+
+    absent = loss["broker"] % 3 + 1
+    cluster.kill(absent)
+    cli(cluster, "losses", "--acknowledge")
+    cluster.start(absent)
+    assert cluster.wait_until_healthy()["data_loss"] == []
+
+
+def test_an_unclean_election_is_a_loss_but_a_crash_of_the_only_replica_is_not(start_cluster):
+    cluster = start_cluster()
+    cluster.tolerates_loss = True
+    cluster.create_topic("posts", 1, 1, [("unclean.leader.election.enable", "true")])
+    write(cluster, "pay100")
+    leader = cluster.leader("posts")
+    cluster.kill(leader)
+    cluster.start(leader)
+    assert cluster.wait_until_healthy()["data_loss"] == []
+    cluster.kill(leader)
+    shutil.rmtree(cluster.log_directory(leader))
+    cluster.start(leader)
+    (loss,) = until(lambda: cluster.status()["data_loss"], 30, "the loss is reported")
+    assert (loss["topic"], loss["cause"]) == ("posts", "election")
+
+
+@needs_store
+def test_a_range_that_was_given_up_returns_with_the_bucket(start_cluster, buckets):
+    properties = backup_properties(next(buckets))
+    cluster = with_posts(start_cluster(brokers=1, properties=properties))
+    next_backup(cluster)
+    cluster.down()
+    corrupt(cluster, 1, "pay100", "pay300")
+    cluster.properties = []
+    cluster.up()
+    assert read(cluster) == ["pay200"]
+    cluster.down()
+    cluster.properties = properties
+    cluster.up()
+    until(lambda: not cluster.status()["data_loss"], 30, "the loss is repaired")
+    assert read(cluster) == ["pay100", "pay200", "pay300"]
+
+
+@needs_store
+def test_a_restore_records_the_ranges_that_it_skips(start_cluster, buckets):
+    bucket = next(buckets)
+    cluster = with_posts(start_cluster(brokers=1, properties=backup_properties(bucket)))
+    cluster.tolerates_loss = True
+    next_backup(cluster)
+    cluster.down()
+    shutil.rmtree(cluster.log_directory(1))
+    for key in bucket.holders(b"pay"):
+        bucket.ask("DELETE", f"/{key}")
+    cli(cluster, "restore", "--allow-loss")
+    cluster.up()
+    assert lost_ranges(cluster.status()) == lost_ranges(next_backup(cluster)) == [("posts", 0, 2)]
+
+
+def test_a_repair_waits_for_space_on_a_full_disk(scratch):
+    directory = scratch / "full"
+    with SmallDisk(directory / "broker-1" / "data", "100m") as disk, Cluster(directory, brokers=1) as cluster:
+        with_posts(cluster)
+        # The repair copies these, and they exceed the broker's reserve.
+        ok("kcat", "-P", "-b", cluster.bootstrap, "-t", "posts", given=("x" * 500_000 + "\n") * 48)
+        cluster.down()
+        corrupt(cluster, 1, "pay200")
+        with contextlib.suppress(OSError):
+            (disk.place / "filler").write_bytes(bytes(100 << 20))
+        for _ in range(2):
+            cluster.up(waits=False)
+            (loss,) = until(lambda: cluster.status()["data_loss"], 30, "the damage is reported")
+            assert loss["repairing"]
+            cluster.down()
+        (disk.place / "filler").unlink()
+        cluster.up()
+        assert lost_ranges(cluster.status()) == [("posts", 1, 1)]
