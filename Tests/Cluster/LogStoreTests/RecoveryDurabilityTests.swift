@@ -116,3 +116,22 @@ private func quarantined(_ words: [String], on bench: JournalBench) throws -> [S
   bench.stop()
   #expect(bench.disk.openFiles == 0 && !bench.disk.exists(bench.folder))
 }
+
+@Test(arguments: [true, false]) func batchesBehindALostAppendAreQuarantinedOnlyIfItWasDurable(wasDurable: Bool) throws {
+  let bench = try JournalBench()
+  let log = try bench.makeLog()
+  log.config.flushMessages = .max
+  try log.add("old")
+  try log.flush()
+  log.config.flushMessages = 1
+  try log.add("journaled")
+  bench.run()
+  bench.host.losePower()
+  try bench.directory.removeFolder(named: "posts-0")
+  let name = TopicPartition("posts", PartitionID(0))
+  try bench.directory.createFolder(of: name, topicID: postsID, durable: true)
+  try bench.directory.write(.recoveryPoint, [name: Offset(wasDurable ? 1 : 0)])
+
+  try bench.start()
+  #expect(try quarantined(["journaled"], on: bench).isEmpty != wasDurable)
+}
