@@ -1,6 +1,5 @@
 """Damage on every replica is repaired from the backup, or reported until an operator acknowledges it."""
 
-import contextlib
 import json
 import shutil
 import time
@@ -199,12 +198,11 @@ def test_a_repair_waits_for_space_on_a_full_disk(scratch):
     directory = scratch / "full"
     with SmallDisk(directory / "broker-1" / "data", "100m") as disk, Cluster(directory, brokers=1) as cluster:
         with_posts(cluster)
-        # The repair copies these, and they exceed the broker's reserve.
-        ok("kcat", "-P", "-b", cluster.bootstrap, "-t", "posts", given=("x" * 500_000 + "\n") * 48)
+        # The repair copies these, and they exceed the free space and the broker's reserve.
+        ok("kcat", "-P", "-b", cluster.bootstrap, "-t", "posts", given=("x" * 500_000 + "\n") * 80)
         cluster.down()
         corrupt(cluster, 1, "pay200")
-        with contextlib.suppress(OSError):
-            (disk.place / "filler").write_bytes(bytes(100 << 20))
+        (disk.place / "filler").write_bytes(bytes(shutil.disk_usage(disk.place).free - (18 << 20)))
         for _ in range(2):
             cluster.up(waits=False)
             (loss,) = until(lambda: cluster.status()["data_loss"], 30, "the damage is reported")
