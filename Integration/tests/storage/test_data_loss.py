@@ -9,7 +9,7 @@ import pytest
 from support.services import bucket as store
 from support.cluster import Cluster
 from support.commands import ok, run
-from support.disks import SmallDisk
+from support.faults.disks import SmallDisk
 from support.paths import PROGRAM
 from support.waiting import until
 
