@@ -88,3 +88,22 @@ def test_an_import_respects_locks_and_unlocks_by_the_owner(start_cluster, tmp_pa
     gateway.post({"type": "unlock", "user_id": 1}, {"type": "lock", "user_id": 3})
     until(lambda: load("--dry-run") == (0, 0), 30, "the reply stays out, and the follower is not accepted", every=1)
     assert load("--dry-run", "--allow-publish") == (0, 1)
+
+    # User 4 has unlocked the account before any import has called it private.
+    gateway.post({"type": "lock", "user_id": 4}, {"type": "unlock", "user_id": 4})
+    tables = {"users": users + "4,t\n", "posts": POSTS + "11,4,notes,2021-03-05\n"}
+    tables["comments"] = comments.replace("20,10,", "21,11,")
+    until(lambda: load("--dry-run", "--allow-publish", **tables) == (0, 1), 30, "this reply stays out, too", every=1)
+
+
+def test_a_column_of_deletions_does_not_replace_one_of_privacy(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1, platform=True)
+
+    def questions(users):
+        (tmp_path / "users.csv").write_text(users)
+        words = ["import", tmp_path / "users.csv", "--data-dir", cluster.directory, "-o", "json"]
+        return json.loads(cluster.command(*words, expected=range(2)).stdout)["questions"]
+
+    assert not questions("id,is_private\n1,t\n2,f\n")
+    assert questions("id,deleted_at\n2,\n3,\n")
+    assert not questions("id,private\n2,f\n3,t\n")

@@ -19,6 +19,8 @@ package struct PlatformState: Sendable {
   package var eachAcceptance: @Sendable ((Event) -> Void) -> Void = { _ in }
   /// Whether a user has a profile, a post or a bond.
   package var isActive: @Sendable (UserID) throws -> Bool = { _ in false }
+  /// Whether the user has made the account public on the platform, so that an import's lock has no effect.
+  package var isUnlockedByOwner: @Sendable (UserID) throws -> Bool = { _ in false }
   package var contents: @Sendable ([PostID]) throws -> [PostID: Content] = { _ in [:] }
   /// Whether `traffic` or `demo` has acted as users with low ids.
   package var hasSimulatedUsers: @Sendable () -> Bool = { false }

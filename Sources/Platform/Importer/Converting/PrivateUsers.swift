@@ -24,7 +24,6 @@ final class PrivateUsers {
     try file.run("CREATE TEMP TABLE newly_public(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try file.run("CREATE TEMP TABLE outdated_user(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try file.run("CREATE TEMP TABLE own_lock(id TEXT PRIMARY KEY) WITHOUT ROWID")
-    try file.run("CREATE TEMP TABLE absent_lock(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try PlatformState.forAll(platform.eachLock) { lock in
       guard lock.id.milliseconds == 0 else {
         try file.run("INSERT OR IGNORE INTO own_lock VALUES (?)", lock.user.description)
@@ -32,9 +31,6 @@ final class PrivateUsers {
       }
       try file.run("INSERT OR IGNORE INTO stored_lock VALUES (?, ?)", lock.user.description, lock.id.description)
     }
-    try file.run(
-      "INSERT INTO absent_lock SELECT id FROM private_user EXCEPT SELECT id FROM stored_lock EXCEPT SELECT id FROM own_lock"
-    )
     isEmpty = try !file.has("SELECT 1 FROM private_user UNION ALL SELECT 1 FROM stored_lock")
   }
 
@@ -126,8 +122,7 @@ final class PrivateUsers {
   func wouldPublish(replyBy user: UserID, to post: PostID) throws -> Bool {
     guard try has(user) else { return false }
     guard let owner = try owner(ofThreadWith: post), try has(owner) else { return true }
-    // An import writes the lock first. So an account that exists without it was unlocked by its owner.
-    return try file.has("SELECT 1 FROM absent_lock WHERE id = ?", owner.description) && platform.isActive(owner)
+    return try platform.isUnlockedByOwner(owner)
   }
 
   private func owner(ofThreadWith post: PostID) throws -> UserID? {

@@ -70,7 +70,7 @@ struct LostColumnCheck {
     return String(cString: path).split(separator: "/").dropLast().joined(separator: "/")
   }
 
-  /// A column that was replaced by another is not lost.
+  /// A column that was replaced by another is not lost. But one about deletions or bans does not say what is private.
   private func lostColumn(of type: EventType) throws -> String? {
     let present = keys(hiding: type)
     let sql: StaticString = """
@@ -80,12 +80,19 @@ struct LostColumnCheck {
     let lists = try ledger.file.run(sql, type.rawValue) ?? ""
     for list in lists.split(separator: " ").sorted() {
       let earlier = Set(list.split(separator: ",").map(String.init))
-      guard present.isSubset(of: earlier), let key = earlier.subtracting(present).subtracting(ignoredKeys).min() else {
-        continue
+      let added = present.subtracting(earlier)
+      let lost = earlier.subtracting(present).subtracting(ignoredKeys).filter { key in
+        added.isEmpty
+          || Self.means(key, .isPrivate, .visibility, .privacy)
+            && added.allSatisfy { Self.means($0, .deleted, .withdrawn) }
       }
-      return "the column \(Mistake.quoted(key))"
+      if let key = lost.min() { return "the column \(Mistake.quoted(key))" }
     }
     return nil
+  }
+
+  private static func means(_ key: String, _ meanings: Column...) -> Bool {
+    meanings.contains { $0 == ColumnNames.usual[key]?.column }
   }
 
   /// A new ledger, or one of release 0.5, knows only the users that are hidden.

@@ -1,5 +1,6 @@
 import Database
 import Social
+import Visibility
 
 /// What an import asks, so that it need not trust its own memory.
 extension SocialReader {
@@ -65,6 +66,14 @@ extension SocialReader {
 
   package func isActive(_ user: UserID) throws(DatabaseError) -> Bool {
     try view { view throws(DatabaseError) in try !view.active(among: [user]).isEmpty }
+  }
+
+  /// An import's own `unlock` has the stamp 0.
+  package func isUnlockedByOwner(_ user: UserID) throws(DatabaseError) -> Bool {
+    try view { view throws(DatabaseError) in
+      guard let lock = try view.locks(of: [user])[user] else { return false }
+      return !lock.holds && lock.stamp > 0
+    }
   }
 
   /// The stored posts among these, whoever may see them.

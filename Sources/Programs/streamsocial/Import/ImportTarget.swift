@@ -54,6 +54,7 @@ final class ImportTarget: Sendable {
     state.eachLock = { [self] take in attempt { try reader.eachLock(take) } }
     state.eachAcceptance = { [self] take in attempt { try reader.eachAcceptance(take) } }
     state.isActive = { [self] user in try ask { try reader.isActive(user) } ?? false }
+    state.isUnlockedByOwner = { [self] user in try ask { try reader.isUnlockedByOwner(user) } ?? false }
     state.contents = { [self] posts in try ask { try reader.contents(of: posts) } ?? [:] }
     state.hasSimulatedUsers = { [self] in hasSimulatedUsers() }
     state.requireComplete = { [self] in try requireComplete() }
