@@ -92,7 +92,8 @@ public struct Crowd: Sendable {
   package static func add(_ status: Int, _ json: JSON?, of events: Int, to total: inout Count) -> Bool {
     let all = (json?.array ?? json.map { [$0] } ?? []).compactMap { $0["error"] }
     // The simulated people do not remember blocks and deletions, and do not ask which handles are free.
-    let errors = all.filter { !["account_deleted", "blocked", "post_deleted", "handle_taken"].contains($0["code"]?.string ?? "") }
+    let expected = ["account_deleted", "blocked", "post_deleted", "handle_taken", "superseded"]
+    let errors = all.filter { !expected.contains($0["code"]?.string ?? "") }
     let events = events - (all.count - errors.count)
     total.trouble = errors.last.map { $0["message"]?.string ?? $0["code"]?.string ?? "no reason" }
     if status == 429 || status >= 500 || errors.contains(where: { passing.contains($0["code"]?.string ?? "") }) {
