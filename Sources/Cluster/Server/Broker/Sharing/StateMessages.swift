@@ -26,22 +26,56 @@ extension StateMessage {
     return .refused(response(with: items.map { _ in StateAnswer(.clusterAuthorizationFailed) }))
   }
 
-  /// Makes a row for each item's partition. Neighbours of the same topic get one row for their topic.
-  fileprivate static func rows<Row, Topic>(
-    _ items: [StateRequest], _ row: (_ place: Int, _ partition: Int32) -> Row, in topic: (TopicID, [Row]) -> Topic
+  /// Makes a row for each item's partition, which `fill` completes. Adjacent rows of one topic are grouped.
+  fileprivate static func rows<Topic: StateTopic>(
+    _ items: [StateRequest], _ fill: (_ index: Int, inout Topic.Row) -> Void
   ) -> [Topic] {
     var topics: [Topic] = []
-    var rows: [Row] = []
-    for (place, item) in items.enumerated() {
+    for (index, item) in items.enumerated() {
       let id = item.key.partition
-      rows.append(row(place, id.partition.rawValue))
-      guard place + 1 == items.count || items[place + 1].key.partition.topic != id.topic else { continue }
-      topics.append(topic(id.topic, rows))
-      rows = []
+      var row = Topic.Row()
+      row.partition = id.partition.rawValue
+      fill(index, &row)
+      if topics.last?.topicId != id.topic {
+        var topic = Topic()
+        topic.topicId = id.topic
+        topics.append(topic)
+      }
+      topics[topics.count - 1].partitions.append(row)
     }
     return topics
   }
 }
+
+/// The five messages and their responses all list partitions by topic.
+private protocol StateTopic: WireStruct {
+  associatedtype Row: StateRow
+  var topicId: TopicID { get set }
+  var partitions: [Row] { get set }
+}
+
+private protocol StateRow: WireStruct {
+  var partition: Int32 { get set }
+}
+
+extension InitializeShareGroupStateRequest.InitializeStateData: StateTopic {}
+extension InitializeShareGroupStateResponse.InitializeStateResult: StateTopic {}
+extension ReadShareGroupStateRequest.ReadStateData: StateTopic {}
+extension ReadShareGroupStateResponse.ReadStateResult: StateTopic {}
+extension WriteShareGroupStateRequest.WriteStateData: StateTopic {}
+extension WriteShareGroupStateResponse.WriteStateResult: StateTopic {}
+extension DeleteShareGroupStateRequest.DeleteStateData: StateTopic {}
+extension DeleteShareGroupStateResponse.DeleteStateResult: StateTopic {}
+extension ReadShareGroupStateSummaryRequest.ReadStateSummaryData: StateTopic {}
+extension ReadShareGroupStateSummaryResponse.ReadStateSummaryResult: StateTopic {}
+
+extension InitializeShareGroupStateRequest.PartitionData: StateRow {}
+extension ReadShareGroupStateRequest.PartitionData: StateRow {}
+extension WriteShareGroupStateRequest.PartitionData: StateRow {}
+extension DeleteShareGroupStateRequest.PartitionData: StateRow {}
+extension ReadShareGroupStateResponse.PartitionResult: StateRow {}
+extension WriteShareGroupStateResponse.PartitionResult: StateRow {}
+extension ReadShareGroupStateSummaryResponse.PartitionResult: StateRow {}
 
 extension StateRequest {
   fileprivate init(_ group: String, _ topic: TopicID, _ partition: Int32, _ action: Action) {
@@ -53,31 +87,15 @@ extension StateAnswer {
   fileprivate init(code: Int16) { self.init(ErrorCode(rawValue: code) ?? .unknownServerError) }
 }
 
-extension WriteShareGroupStateResponse.PartitionResult {
-  fileprivate init(_ partition: Int32, _ answer: StateAnswer) {
-    self.init()
-    self.partition = partition
-    errorCode = answer.error.rawValue
-  }
-}
-
 extension InitializeShareGroupStateRequest: StateMessage {
   init(_ items: [StateRequest]) {
     self.init()
     groupId = items[0].key.group
-    topics = Self.rows(items) { place, partition in
-      var row = PartitionData()
-      row.partition = partition
-      guard case .initialize(let stateEpoch, let start, let epochs) = items[place].action else { return row }
+    topics = Self.rows(items) { index, row in
+      guard case .initialize(let stateEpoch, let start, let epochs) = items[index].action else { return }
       epochs.write(into: &row.unknownTags)
       row.stateEpoch = stateEpoch
       row.startOffset = start.rawValue
-      return row
-    } in: { id, rows in
-      var topic = InitializeStateData()
-      topic.topicId = id
-      topic.partitions = rows
-      return topic
     }
   }
 
@@ -93,14 +111,7 @@ extension InitializeShareGroupStateRequest: StateMessage {
 
   func response(with answers: [StateAnswer]) -> Response {
     var response = Response()
-    response.results = Self.rows(items) {
-      Response.PartitionResult($1, answers[$0])
-    } in: { id, rows in
-      var topic = Response.InitializeStateResult()
-      topic.topicId = id
-      topic.partitions = rows
-      return topic
-    }
+    response.results = Self.rows(items) { index, row in row.errorCode = answers[index].error.rawValue }
     return response
   }
 
@@ -113,19 +124,11 @@ extension ReadShareGroupStateRequest: StateMessage {
   init(_ items: [StateRequest]) {
     self.init()
     groupId = items[0].key.group
-    topics = Self.rows(items) { place, partition in
-      var row = PartitionData()
-      row.partition = partition
-      guard case .read(let leaderEpoch, let log, let epochs) = items[place].action else { return row }
+    topics = Self.rows(items) { index, row in
+      guard case .read(let leaderEpoch, let log, let epochs) = items[index].action else { return }
       row.leaderEpoch = leaderEpoch.rawValue
       if let log { row.unknownTags[LogComparison.tag] = [log] }
       epochs.write(into: &row.unknownTags)
-      return row
-    } in: { id, rows in
-      var topic = ReadStateData()
-      topic.topicId = id
-      topic.partitions = rows
-      return topic
     }
   }
 
@@ -142,19 +145,11 @@ extension ReadShareGroupStateRequest: StateMessage {
 
   func response(with answers: [StateAnswer]) -> Response {
     var response = Response()
-    response.results = Self.rows(items) { place, partition in
-      var row = Response.PartitionResult()
-      row.partition = partition
-      row.errorCode = answers[place].error.rawValue
-      row.stateEpoch = answers[place].stateEpoch
-      row.startOffset = answers[place].start.rawValue
-      row.stateBatches = answers[place].ranges.map(\.batch)
-      return row
-    } in: { id, rows in
-      var topic = Response.ReadStateResult()
-      topic.topicId = id
-      topic.partitions = rows
-      return topic
+    response.results = Self.rows(items) { index, row in
+      row.errorCode = answers[index].error.rawValue
+      row.stateEpoch = answers[index].stateEpoch
+      row.startOffset = answers[index].start.rawValue
+      row.stateBatches = answers[index].ranges.map(\.batch)
     }
     return response
   }
@@ -175,22 +170,12 @@ extension WriteShareGroupStateRequest: StateMessage {
   init(_ items: [StateRequest]) {
     self.init()
     groupId = items[0].key.group
-    topics = Self.rows(items) { place, partition in
-      var row = PartitionData()
-      row.partition = partition
-      guard case .write(let stateEpoch, let leaderEpoch, let start, let ranges) = items[place].action else {
-        return row
-      }
+    topics = Self.rows(items) { index, row in
+      guard case .write(let stateEpoch, let leaderEpoch, let start, let ranges) = items[index].action else { return }
       row.stateEpoch = stateEpoch
       row.leaderEpoch = leaderEpoch.rawValue
       row.startOffset = start.rawValue
       row.stateBatches = ranges.map(\.batch)
-      return row
-    } in: { id, rows in
-      var topic = WriteStateData()
-      topic.topicId = id
-      topic.partitions = rows
-      return topic
     }
   }
 
@@ -207,14 +192,7 @@ extension WriteShareGroupStateRequest: StateMessage {
 
   func response(with answers: [StateAnswer]) -> Response {
     var response = Response()
-    response.results = Self.rows(items) {
-      Response.PartitionResult($1, answers[$0])
-    } in: { id, rows in
-      var topic = Response.WriteStateResult()
-      topic.topicId = id
-      topic.partitions = rows
-      return topic
-    }
+    response.results = Self.rows(items) { index, row in row.errorCode = answers[index].error.rawValue }
     return response
   }
 
@@ -227,16 +205,7 @@ extension DeleteShareGroupStateRequest: StateMessage {
   init(_ items: [StateRequest]) {
     self.init()
     groupId = items[0].key.group
-    topics = Self.rows(items) { _, partition in
-      var row = PartitionData()
-      row.partition = partition
-      return row
-    } in: { id, rows in
-      var topic = DeleteStateData()
-      topic.topicId = id
-      topic.partitions = rows
-      return topic
-    }
+    topics = Self.rows(items) { _, _ in }
   }
 
   var items: [StateRequest] {
@@ -245,14 +214,7 @@ extension DeleteShareGroupStateRequest: StateMessage {
 
   func response(with answers: [StateAnswer]) -> Response {
     var response = Response()
-    response.results = Self.rows(items) {
-      Response.PartitionResult($1, answers[$0])
-    } in: { id, rows in
-      var topic = Response.DeleteStateResult()
-      topic.topicId = id
-      topic.partitions = rows
-      return topic
-    }
+    response.results = Self.rows(items) { index, row in row.errorCode = answers[index].error.rawValue }
     return response
   }
 
@@ -265,16 +227,7 @@ extension ReadShareGroupStateSummaryRequest: StateMessage {
   init(_ items: [StateRequest]) {
     self.init()
     groupId = items[0].key.group
-    topics = Self.rows(items) { _, partition in
-      var row = PartitionData()
-      row.partition = partition
-      return row
-    } in: { id, rows in
-      var topic = ReadStateSummaryData()
-      topic.topicId = id
-      topic.partitions = rows
-      return topic
-    }
+    topics = Self.rows(items) { _, _ in }
   }
 
   var items: [StateRequest] {
@@ -283,21 +236,13 @@ extension ReadShareGroupStateSummaryRequest: StateMessage {
 
   func response(with answers: [StateAnswer]) -> Response {
     var response = Response()
-    response.results = Self.rows(items) { place, partition in
-      var row = Response.PartitionResult()
-      row.partition = partition
-      row.errorCode = answers[place].error.rawValue
-      row.stateEpoch = answers[place].stateEpoch
-      row.leaderEpoch = answers[place].leaderEpoch.rawValue
-      row.startOffset = answers[place].start.rawValue
-      row.deliveryCompleteCount = answers[place].finishedCount
-      answers[place].epochs.write(into: &row.unknownTags)
-      return row
-    } in: { id, rows in
-      var topic = Response.ReadStateSummaryResult()
-      topic.topicId = id
-      topic.partitions = rows
-      return topic
+    response.results = Self.rows(items) { index, row in
+      row.errorCode = answers[index].error.rawValue
+      row.stateEpoch = answers[index].stateEpoch
+      row.leaderEpoch = answers[index].leaderEpoch.rawValue
+      row.startOffset = answers[index].start.rawValue
+      row.deliveryCompleteCount = answers[index].finishedCount
+      answers[index].epochs.write(into: &row.unknownTags)
     }
     return response
   }
