@@ -497,113 +497,65 @@ let testParts: [[Target]] = [
       tests("PrimitivesTests", ["Primitives"]),
       tests("JSONTests", ["JSON"]),
       tests("SecretsTests", ["Secrets"]),
-      tests("BrokerMetricsTests", ["BrokerMetrics", "Primitives"]),
-      tests("MachineTests", ["EventLoop", "Machine", "PosixFiles", "Primitives", "SimulatedMachine", "TLS"]),
+      tests("BrokerMetricsTests", ["BrokerMetrics"]),
+      tests("MachineTests", ["EventLoop", "Machine", "PosixFiles", "SimulatedMachine"]),
     ]),
   part(
     "Tests/Protocol",
     [
-      tests("WireTests", ["KafkaVectors", "Wire", "Primitives"]),
+      tests("WireTests", ["KafkaVectors", "Wire"]),
       tests("SettingsTests", ["Settings"]),
       tests("PatternsTests", ["Patterns"]),
-      tests("SecurityTests", ["KafkaVectors", "Security", "Signatures", "Primitives"]),
-      tests("WebTokensTests", ["WebTokens", "Signatures", "Primitives"]),
-      tests("RecordsTests", ["Records", "Primitives"]),
+      tests("SecurityTests", ["KafkaVectors", "Security"]),
+      tests("WebTokensTests", ["WebTokens"]),
+      tests("RecordsTests", ["Records"]),
     ]),
   part(
     "Tests/Cluster",
     [
-      tests("CommitLogTests", ["CommitLog", "Machine", "SimulatedMachine", "PosixFiles", "Records", "Primitives"]),
-      tests("ConsensusTests", ["Consensus", "Simulator", "Primitives"]),
-      tests("ControllerTests", ["Controller", "Metadata", "Security", "Settings", "Wire", "Primitives"]),
+      tests("CommitLogTests", ["CommitLog", "SimulatedMachine", "PosixFiles"]),
+      tests("ConsensusTests", ["Consensus", "Simulator"]),
+      tests("ControllerTests", ["Controller"]),
       tests("RedundancyTests", ["Redundancy"]),
-      tests("ReplicationTests", ["Replication", "Primitives"]),
-      tests("TransactionsTests", ["Transactions", "Settings", "Wire", "Primitives"]),
-      tests("SharingTests", ["Sharing", "Settings", "Wire", "Primitives"]),
-      tests("GroupsTests", ["Groups", "Settings", "Wire", "Primitives"]),
-      tests(
-        "LogStoreTests",
-        [
-          "LogStore", "CommitLog", "Metadata", "Machine", "Primitives", "Records", "Settings", "SimulatedMachine",
-          "Wire", "Journaling", "Redundancy",
-        ]
-      ),
-      tests("MirroringTests", ["Mirroring", "Primitives", "Records", "Security", "Settings", "Wire"]),
-      tests("TieringTests", ["Tiering", "Histories", "CommitLog", "Machine", "Primitives", "Records"]),
-      tests(
-        "BackupTests",
-        [
-          "Backup", "Broker", "CommitLog", "Machine", "Metadata", "Primitives", "Quorum", "Records", "SimulatedMachine",
-          "Tiering", "Wire", "BackupRounds", "Sharing", "NodeConfiguration",
-        ]),
-      tests("PeersTests", ["Peers", "Primitives"]),
-      tests(
-        "QuorumTests",
-        [
-          "Quorum", "CommitLog", "Consensus", "Metadata", "Machine", "PosixFiles", "Primitives", "Records",
-          "SimulatedMachine", "Wire",
-        ]),
-      tests("PartitionsTests", ["Partitions", "PartitionBench", "Metadata", "Machine", "Primitives", "Records"]),
-      tests(
-        "CoordinationTests",
-        ["Coordination", "PartitionBench", "CommitLog", "Primitives", "Records", "SimulatedMachine"]),
-      tests(
-        "BrokerTests",
-        [
-          "Broker", "BrokerProcess", "CommitLog", "Controller", "Metadata", "Partitions", "Machine", "BrokerMetrics",
-          "PosixFiles", "Primitives", "ProcessResources", "Settings", "SimulatedMachine", "Wire", "Security", "Quorum",
-          "Tiering", "Sharing", "NodeConfiguration",
-        ]),
-      tests(
-        "NodeTests",
-        [
-          "Broker", "Metadata", "Partitions", "Peers", "Machine", "Primitives", "Records", "SimulatedMachine",
-          "Simulator", "Wire", "Secrets", "Sharing", "NodeConfiguration",
-        ]),
+      tests("ReplicationTests", ["Replication"]),
+      tests("TransactionsTests", ["Transactions"]),
+      tests("SharingTests", ["Sharing"]),
+      tests("GroupsTests", ["Groups"]),
+      tests("LogStoreTests", ["LogStore", "SimulatedMachine"]),
+      tests("MirroringTests", ["Mirroring"]),
+      tests("TieringTests", ["Tiering"]),
+      tests("BackupTests", ["Backup", "Broker", "SimulatedMachine"]),
+      tests("PeersTests", ["Peers"]),
+      tests("QuorumTests", ["Quorum", "PosixFiles", "SimulatedMachine"]),
+      tests("PartitionsTests", ["Partitions", "PartitionBench"]),
+      tests("CoordinationTests", ["Coordination", "PartitionBench"]),
+      tests("BrokerTests", ["Broker", "BrokerProcess", "SimulatedMachine"]),
+      tests("NodeTests", ["Simulator"]),
     ]),
   part(
     "Tests/Client",
     [
-      tests("KafkaClientTests", ["KafkaClient", "Records", "CRDKafka", "EventLoop", "Machine", "Primitives", "Wire"]),
+      tests("KafkaClientTests", ["KafkaClient", "EventLoop"]),
       tests("KafkaTestClusterTests", ["KafkaTestCluster", "KafkaClient"]),
     ]),
   part(
     "Tests/Platform",
     [
-      tests("SocialTests", ["Social", "JSON", "Primitives"]),
+      tests("SocialTests", ["Social"]),
       tests("LanguageTests", ["Language"]),
-      tests("ImporterTests", ["Importer", "Social", "Primitives"]),
-      tests(
-        "SinksTests",
-        [
-          "Erasure", "Language", "PostgresResults", "Results", "SQLiteResults", "Feeds", "Visibility", "Sinks",
-          "Database", "Postgres", "Social", "ConsumerSimulator", "Simulator", "Primitives",
-        ]),
-      tests(
-        "ConsumersTests",
-        ["SQLiteResults", "Results", "Feeds", "Consumers", "Sinks", "Social", "KafkaClient", "CRDKafka"]),
-      tests(
-        "GatewayTests",
-        [
-          "Feeds", "Visibility", "Gateway", "WebTokens", "HTTPServer", "KafkaClient", "Sinks", "Social",
-          "BrokerMetrics", "ProcessResources", "Primitives", "EventLoop", "Results",
-        ]),
+      tests("ImporterTests", ["Importer"]),
+      tests("SinksTests", ["Sinks", "ConsumerSimulator"]),
+      tests("ConsumersTests", ["Feeds", "Consumers"]),
+      tests("GatewayTests", ["Gateway"]),
     ]),
   part(
     "Tests/Operations",
     [
-      tests("DashboardTests", ["Dashboard", "Monitor", "KafkaClient", "HTTPServer", "HTTPTestClient"]),
-      tests(
-        "MonitorTests",
-        [
-          "Records", "Monitor", "KafkaClient", "CommandLineTool", "BrokerMetrics", "HTTPTestClient", "Primitives",
-          "Wire", "JSON", "Redundancy",
-        ]),
-      tests("TakeoverTests", ["Takeover", "ClusterQueries", "Primitives", "Records", "Settings", "Wire"]),
-      tests("CommandLineToolTests", ["CommandLineTool", "Primitives"]),
-      tests(
-        "ClusterHostTests",
-        ["ClusterHost", "ClusterConnection", "HTTPTestClient", "KafkaClient", "PosixFiles", "TLS", "Wire"]),
+      tests("DashboardTests", ["Dashboard", "HTTPTestClient"]),
+      tests("MonitorTests", ["Monitor", "HTTPTestClient"]),
+      tests("TakeoverTests", ["Takeover"]),
+      tests("CommandLineToolTests", ["CommandLineTool"]),
+      tests("ClusterHostTests", ["ClusterHost", "HTTPTestClient"]),
     ]),
   part(
     "Tests/Verification",
@@ -617,21 +569,19 @@ let testParts: [[Target]] = [
       .executableTarget(
         name: "hostile-bytes", dependencies: ["HostileBytes"], swiftSettings: strict),
       tests("HostileBytesTests", ["HostileBytes"]),
-      tests("SimulatorTests", ["Quorum", "Consensus", "Primitives", "Records", "SimulatedMachine", "Simulator"]),
-      tests("CheckerTests", ["Checker", "Primitives"]),
-      tests(
-        "LabTests",
-        ["Lab", "Checker", "KafkaClient", "KafkaTestCluster", "Sinks", "Social", "CommandLineTool", "JSON"]),
+      tests("SimulatorTests", ["Simulator"]),
+      tests("CheckerTests", ["Checker"]),
+      tests("LabTests", ["Lab", "KafkaTestCluster"]),
       tests("StructureTests", []),
     ]),
   part(
     "Tests/Host",
     [
       tests("DatabaseTests", ["Database"]),
-      tests("EventLoopTests", ["EventLoop", "Machine", "Primitives", "TLS"]),
-      tests("S3Tests", ["S3", "Machine", "Settings", "WebClient"]),
-      tests("TLSTests", ["TLS", "Primitives", "EventLoop", "Machine"]),
-      tests("HTTPServerTests", ["HTTPServer", "EventLoop", "HTTPTestClient"]),
+      tests("EventLoopTests", ["EventLoop"]),
+      tests("S3Tests", ["S3"]),
+      tests("TLSTests", ["TLS", "EventLoop"]),
+      tests("HTTPServerTests", ["HTTPServer", "HTTPTestClient"]),
     ]),
 ]
 let testTargets = testParts.flatMap { $0 }
@@ -675,6 +625,11 @@ func needed(_ names: [String], of all: [Target]) -> [Target] {
     }
   }
   return all.filter { found.contains($0.name) }
+}
+
+// Tests list only their topmost modules, and may import everything below these.
+for target in testTargets where target.isTest {
+  target.dependencies = needed([target.name], of: allTargets).filter { !$0.isTest }.map { .byName(name: $0.name) }
 }
 
 /// Allows simulations to break rules on purpose, to check that they notice (`Primitives/Flaw.swift`). Shipped programs

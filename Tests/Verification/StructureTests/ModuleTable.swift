@@ -11,6 +11,17 @@ struct ModuleTable {
 
   func module(_ name: String) -> Module? { modules.first { $0.name == name } }
 
+  /// The modules that it may import. Tests may also import their transitive dependencies.
+  func allowedImports(of module: Module) -> Set<String> {
+    guard module.kind == .tests else { return Set(module.dependencies) }
+    var found: Set<String> = []
+    var pending = module.dependencies
+    while let name = pending.popLast() {
+      if found.insert(name).inserted { pending += self.module(name)?.dependencies ?? [] }
+    }
+    return found
+  }
+
   init(packageText: String) {
     let text = Array(SourceText.withoutComments(packageText))
     let forms: [(opening: String, kind: Module.Kind)] = [

@@ -47,7 +47,7 @@ private func toolchain(for module: ModuleTable.Module) -> Set<String> {
   #expect(table.modules.count > 25)
   var seen = 0
   for module in table.modules where module.kind == .library || module.kind == .executable || module.kind == .tests {
-    let allowed = Set(module.dependencies).union(toolchain(for: module))
+    let allowed = table.allowedImports(of: module).union(toolchain(for: module))
     for file in try SourceText.files(of: module.name) {
       seen += 1
       for name in file.imports {
@@ -339,6 +339,12 @@ private func unseeded(_ file: SourceText) -> [Int] {
       let h = items.count - 1 + other.timeoutMsOfAnother
       """)
   #expect(plainArithmetic(file.code, ["timeoutMs", "rawValue"]) == [1, 2, 3, 4, 5])
+}
+
+@Test func onlyTestsMayImportTransitiveDependencies() {
+  let table = ModuleTable(packageText: #"library("A"), library("B", ["A"]), library("C", ["B"]), tests("T", ["B"])"#)
+  let expected: [Set<String>] = [[], ["A"], ["B"], ["A", "B"]]
+  #expect(table.modules.map(table.allowedImports) == expected)
 }
 
 @Test func theModuleTableIsReadAsSwiftPMReadsIt() {
