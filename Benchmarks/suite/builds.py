@@ -1,7 +1,7 @@
-"""Compares the platforms of two builds: the processor time of their consumers, and of their gateways for each kind of
+"""Compares the platforms of two builds: the CPU time of their consumers, and of their gateways for each kind of
 read. Both get the same log and the same requests, in turns. This build may need 1.1 times as much as the other.
 
-With --postgres, the database's processor time counts, too.
+With --postgres, the database's CPU time counts, too.
 """
 
 import argparse
@@ -55,7 +55,7 @@ class Platform:
         return all(self.client.ask("GET", f"/v1/{sign}")[2].get("behind_ms") == 0 for sign in SIGNS)
 
     def consume(self) -> float:
-        """Reads the whole log. Returns the processor time."""
+        """Reads the whole log. Returns the CPU time."""
         before = self.seconds([])
         with contextlib.ExitStack() as stack:
             consumers = [stack.enter_context(background(self.program, "consumer", one, *self.words)) for one in GROUPS]
@@ -67,7 +67,7 @@ class Platform:
         return seconds
 
     def read(self, targets: list[str]) -> float:
-        """Returns the processor time."""
+        """Returns the CPU time."""
         visitor, before = Visitor(self.port), self.seconds([self.gateway])
         for target in targets:
             visitor.fetch(f"/v1/{target}")

@@ -140,12 +140,12 @@ def turns(engines: list[Engine], syncs: list[bool]) -> list[tuple[Engine, list[b
 def ratios(engines: list[Engine]) -> dict[str, tuple[str, str]]:
     """For a run with and without syncs."""
     first = engines[0]
-    found = {"synced / unsynced": (first.column(True), first.name)}
+    found = {"fsync / no fsync": (first.column(True), first.name)}
     for other in engines[1:2]:
         name = "Kafka" if other.has_jit else "other"
-        found[f"synced / {name} unsynced"] = (first.column(True), other.name)
-        found[f"synced / {name} synced"] = (first.column(True), other.column(True))
-        found[f"unsynced / {name} unsynced"] = (first.name, other.name)
+        found[f"fsync / {name}, no fsync"] = (first.column(True), other.name)
+        found[f"fsync / {name}, fsync"] = (first.column(True), other.column(True))
+        found[f"no fsync / {name}, no fsync"] = (first.name, other.name)
     return found
 
 
@@ -160,7 +160,7 @@ def measure(options: argparse.Namespace, report: Report) -> None:
     floors: list[Figures] = []
     with temporary_folder() as folder:
         if any(syncs) and is_in_memory(folder):
-            report.notes.append("TMPDIR is in memory, where a sync costs nothing. The synced figures mean nothing.")
+            report.notes.append("TMPDIR is in memory, where fsync costs nothing. The fsync figures mean nothing.")
         generator = Generator(folder)
         for number in range(options.rounds):
             announce(f"round {number + 1} of {options.rounds}")

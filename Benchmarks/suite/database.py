@@ -1,4 +1,4 @@
-"""Measures the platform on PostgreSQL, with few partitions and with many: the database's processor time for an event,
+"""Measures the platform on PostgreSQL, with few partitions and with many: the database's CPU time for an event,
 how long users wait under load, and what a read costs on a quiet system, also with ten times the posts.
 
 Each run gets new brokers and a new server with 1 GB of buffers.
@@ -70,7 +70,7 @@ def under_load(partitions: int, options: argparse.Namespace, report: Report, col
             waiting = measure_waiting(port, options.seconds)
         machine.wait_until_current()
         report.add("events a second", rate, column, at_least=3500)
-        report.add("the database's processor time for an event, µs", 1e6 * work / events, column, at_most=100)
+        report.add("the database's CPU time for an event, µs", 1e6 * work / events, column, at_most=100)
         names = [("POST until all consumers have it", 250), ("a search", 30), ("a timeline", 40)]
         for (name, limit), (figure, _) in zip(names, waiting, strict=True):
             report.add(f"{name}, p99, ms", figure, column, at_most=limit)

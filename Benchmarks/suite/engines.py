@@ -96,7 +96,7 @@ class Engine:
         return Engine("Apache Kafka " + jar.stem.removeprefix("kafka-clients-"), folder, has_jit=True)
 
     def column(self, syncs: bool) -> str:
-        return f"{self.name}, synced" if syncs else self.name
+        return f"{self.name}, fsync" if syncs else self.name
 
     def running(self, port: int | None, *properties: str) -> contextlib.AbstractContextManager[Cluster]:
         """Three brokers, which create topics when a producer names them."""

@@ -1,7 +1,7 @@
 """Measures `streamsocial erase --now` on an imported past, after one user in a hundred has deleted the account.
 
 Each size gets a new cluster of three brokers with the platform, and needs about 1 KB of disk for an event. A larger
-log may take 1.5 times as much processor time for each event, and 1.5 times as much memory in all.
+log may take 1.5 times as much CPU time for each event, and 1.5 times as much memory in all.
 """
 
 import argparse
@@ -67,7 +67,7 @@ def log_only(count: int, port: int | None) -> Iterator[Cluster]:
 
 
 def measure_erasure(count: int, options: argparse.Namespace, report: Report) -> tuple[float, float]:
-    """Returns the command's processor time for an event in microseconds, and its memory in MB."""
+    """Returns the command's CPU time for an event in microseconds, and its memory in MB."""
     with (log_only if options.log_only else whole_platform)(count, options.port) as cluster:
         words = [str(cluster.program), "erase", "--now", "-o", "json", "--data-dir", str(cluster.directory)]
         begin = time.monotonic()
@@ -81,7 +81,7 @@ def measure_erasure(count: int, options: argparse.Namespace, report: Report) -> 
         for name, value in {
             "until the bytes are gone, s": time.monotonic() - begin,
             "records blanked": result["blanked_records"],
-            "the command's processor time for an event, µs": each,
+            "the command's CPU time for an event, µs": each,
             "the command's memory, MB": memory,
         }.items():
             report.add(name, value, f"{count:,} events")

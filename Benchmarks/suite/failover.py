@@ -28,7 +28,7 @@ FIGURES = [
     ("latency p99 while a broker is down", "ms", lambda d: d["latency_ms"]["during"]["p99"]),
     ("start until ready", "ms", lambda d: d["ready_ms"]),
     ("memory of three brokers, most", "MB", lambda d: d["resident_bytes_max"] and d["resident_bytes_max"] / 1e6),
-    ("brokers' processor time per run", "s", lambda d: d["broker_cpu_seconds"]),
+    ("brokers' CPU time per run", "s", lambda d: d["broker_cpu_seconds"]),
 ]
 
 

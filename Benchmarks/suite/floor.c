@@ -4,7 +4,7 @@
 //
 // A client sends RATE batches a second, or with 0 as many as the nodes take. The partition's leader writes each batch to
 // its file, and sends it to both followers as soon as they ask. They write it and ask again, and then the leader answers
-// the client. Nothing is decoded, checked, indexed or counted. It prints the processor time of the three nodes as JSON.
+// the client. Nothing is decoded, checked, indexed or counted. It prints the CPU time of the three nodes as JSON.
 #define _GNU_SOURCE
 #include <arpa/inet.h>
 #include <errno.h>

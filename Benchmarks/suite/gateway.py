@@ -167,4 +167,4 @@ def measure(options, report):
         ]
     for (name, asked), (count, seconds) in zip(ASKED.items(), found):
         report.add(f"{name}: count", count)
-        report.add(f"{name}: processor time, µs", seconds * 1e6 / count, at_most=asked)
+        report.add(f"{name}: CPU time, µs", seconds * 1e6 / count, at_most=asked)

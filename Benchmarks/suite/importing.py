@@ -75,9 +75,9 @@ def measure_import(count: int, port: int | None, report: Report) -> float:
             "until the command ends, s": end - begin,
             "events that timelines lack then": result["timelines_lack"],
             "the command's memory, MB": usage.ru_maxrss * 1024 / 1e6,
-            "the command's processor time, s": usage.ru_utime + usage.ru_stime,
+            "the command's CPU time, s": usage.ru_utime + usage.ru_stime,
             "the other processes' memory, MB": others.peak_bytes() / 1e6,
-            "the other processes' processor time, s": others.processor_seconds() - before,
+            "the other processes' CPU time, s": others.processor_seconds() - before,
         }.items():
             report.add(name, value, f"{count:,} events")
     return seconds

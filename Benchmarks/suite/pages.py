@@ -26,7 +26,7 @@ HEADLINES = {
     "Write throughput with large batches, MB/s": "bulk: MB/s",
 }
 # For each of its columns, the column in that report.
-COLUMNS = {"with fsync (default of `up`)": "StreamSocial, synced", "without fsync": "StreamSocial"}
+COLUMNS = {"with fsync (default of `up`)": "StreamSocial, fsync", "without fsync": "StreamSocial"}
 # The sentence below that table. For each case: the benchmark, and the row in its report.
 PAUSES = {
     "{} ms with 3 brokers": ("failover", "leader: kill until all partitions acknowledge, ms"),

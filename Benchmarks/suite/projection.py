@@ -8,12 +8,12 @@ Measured = dict[str, float]
 
 # The names of the measured figures.
 ACTIONS_SHARE = "share of `user-actions` among the events"
-ACTION_BYTES = "one copy in the log of `user-actions`, bytes"
-OTHER_BYTES = "one copy in the other logs, bytes"
+ACTION_BYTES = "one replica in the log of `user-actions`, bytes"
+OTHER_BYTES = "one replica in the other logs, bytes"
 RESULT_BYTES = "the consumers' results that do not expire, bytes"
-BROKERS_TIME = "processor time of the three brokers, µs"
-GATEWAY_TIME = "processor time of the gateway, µs"
-CONSUMERS_TIME = "processor time of the five consumers, µs"
+BROKERS_TIME = "CPU time of the three brokers, µs"
+GATEWAY_TIME = "CPU time of the gateway, µs"
+CONSUMERS_TIME = "CPU time of the five consumers, µs"
 
 EVENTS_OF_A_USER_A_DAY = 100
 PEAK_TO_MEAN = 3

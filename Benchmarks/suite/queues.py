@@ -4,7 +4,7 @@ Each run first writes records of 100 bytes to a topic with three replicas. Then 
 poll, and wait for the confirmation. Only this second part is measured. Each row is repeated until the JIT of the
 client and of Apache Kafka has settled.
 
-The rates are for seven partitions. For the processor time, one worker takes one record at a time from one partition.
+The rates are for seven partitions. For the CPU time, one worker takes one record at a time from one partition.
 It does the same for the pause, while that partition's leader is killed. Apache Kafka then has new JVMs, and a session
 of 1.5 s instead of 9 s.
 """
@@ -102,7 +102,7 @@ def started(client: str, cluster: Cluster) -> Iterator["subprocess.Popen[str]"]:
 def rates(engine: Engine, cluster: Cluster, client: str, options: argparse.Namespace, report: Report) -> Figures:
     # Many small requests show a JVM soonest what to compile.
     rows = [
-        (1, "alone", "cost", "brokers' processor time for a record that is acknowledged alone, µs"),
+        (1, "alone", "cost", "brokers' CPU time for a record that is acknowledged alone, µs"),
         (options.workers, "together", "rate", f"records a second, {options.workers} workers"),
         (1, "together", "rate", "records a second, 1 worker"),
     ]

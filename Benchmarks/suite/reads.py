@@ -1,7 +1,7 @@
-"""Measures the processor time of posts for you, people to follow and the hour's trends beside that of a timeline, and
+"""Measures the CPU time of posts for you, people to follow and the hour's trends beside that of a timeline, and
 again with ten times the users. Each user follows 20 people, writes 3 posts and likes 10, mostly of the popular users.
 
-With --postgres, the database's processor time counts, too.
+With --postgres, the database's CPU time counts, too.
 """
 
 import argparse

@@ -1,4 +1,4 @@
-"""Measures the bytes and the processor time of an event in each part of the platform, and computes from them what 1 and
+"""Measures the bytes and the CPU time of an event in each part of the platform, and computes from them what 1 and
 100 million users a day would need.
 
 Simulated users write through one gateway, with the five consumers on SQLite. Nobody reads a page meanwhile.

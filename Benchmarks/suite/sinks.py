@@ -1,4 +1,4 @@
-"""Measures the processor time of the platform's five consumers and their queries on simulated traffic.
+"""Measures the CPU time of the platform's five consumers and their queries on simulated traffic.
 
 It uses no cluster and no Kafka client. Together, the consumers may need 35 µs for an event.
 """

@@ -36,14 +36,14 @@ ROWS = {
         "eager_p50_ms": "eager: latency p50, ms",
         "eager_p99_ms": "eager: latency p99, ms",
     },
-    "small": {"small_cpu_microseconds": "small: processor time for a request, µs"},
+    "small": {"small_cpu_microseconds": "small: CPU time for a request, µs"},
     "bulk": {
         "bulk_megabytes_per_second": "bulk: MB/s",
-        "bulk_write_cpu_seconds": "bulk: processor time to write a GB, s",
-        "bulk_read_cpu_seconds": "bulk: processor time to read a GB, s",
+        "bulk_write_cpu_seconds": "bulk: CPU time to write a GB, s",
+        "bulk_read_cpu_seconds": "bulk: CPU time to read a GB, s",
     },
-    "full": {"full_write_cpu_seconds": "full: processor time to write a GB, s"},
-    "transaction": {"transaction_cpu_microseconds": "transaction: processor time, µs"},
+    "full": {"full_write_cpu_seconds": "full: CPU time to write a GB, s"},
+    "transaction": {"transaction_cpu_microseconds": "transaction: CPU time, µs"},
     # These come last, because brokers that they overload are replaced, and so lose their compiled code.
     "spread": {
         "spread_cores": "spread: cores",
@@ -152,7 +152,7 @@ class Trial:
         folders = [self.cluster.log_directory(broker) for broker in (1, 2, 3)]
         try:
             operate(self.cluster, "topics", "delete", topic)
-            # Removing a thousand folders takes seconds of processor time, which must not count for the next run.
+            # Removing a thousand folders takes seconds of CPU time, which must not count for the next run.
             until(lambda: not any(any(one.glob(f"{topic}-*")) for one in folders), 300, f"{topic} is gone", every=0.1)
         except AssertionError as error:
             if isinstance(error, CommandFailed) and error.code != TIMED_OUT:

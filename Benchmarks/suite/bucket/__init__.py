@@ -1,7 +1,7 @@
 """Measures three brokers with a bucket in a SeaweedFS on this machine, which `scripts/setup --bucket` installs. Each
 request to it takes 30 ms more. It takes about three minutes, and needs eight times --megabytes on the disk. The parts:
 
-  cost      the brokers' processor time for a write, and the speed of reading old records
+  cost      the brokers' CPU time for a write, and the speed of reading old records
   light     what a broker with a new disk copies
   length    a start and a read, with ten times as much in the bucket
 """
@@ -79,7 +79,7 @@ def cost(options: argparse.Namespace, report: Report, bucket: store.Bucket) -> N
     with site(options, None) as plain:
         without = write(plain)
     with site(options, bucket) as tiered:
-        report.add("processor time for a GB without a bucket, s", without)
+        report.add("CPU time for a GB without a bucket, s", without)
         report.add("with a bucket, divided by that", write(tiered) / without, at_most=1.25)
         operate(tiered.cluster, "topics", "alter", "events", "--config", "local.retention.ms=1")
         tiered.await_local("events", 0)

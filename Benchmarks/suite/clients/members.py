@@ -2,7 +2,7 @@
 
 Each partition has a record, and the members have read it. Then one more member joins and leaves, again and again. Each
 time it prints the seconds from the creation of that consumer to its first record. No offsets are committed, so that
-there is a record to read without a producer that takes processor time.
+there is a record to read without a producer that takes CPU time.
 """
 
 import os

@@ -43,7 +43,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     add("--brokers", type=between(15, 100), default=50, help="for the part many (50)")
     add("--faults", type=between(1, 10), default=5, help="of each kind (5)")
     add("--rounds", type=between(1, 15), default=3, help="of the last two parts, which report medians (3)")
-    add("--moved-gigabytes", type=gigabytes, default=1, metavar="GB", help="of the moved topic, without copies (1)")
+    add("--moved-gigabytes", type=gigabytes, default=1, metavar="GB", help="of the moved topic, for one replica (1)")
     add("--read-gigabytes", type=gigabytes, default=4, metavar="GB", help="of the topic that is read (4)")
 
 

@@ -120,14 +120,14 @@ def mirror_maker(east: Cluster, west: Cluster) -> list[str]:
 def backlog(options: argparse.Namespace, report: Report) -> None:
     speed, cost = copy_backlog(options, "embedded")
     report.add("backlog: MB/s", speed)
-    report.add("backlog: processor time for a GB, s", cost)
+    report.add("backlog: CPU time for a GB, s", cost)
     if options.tiny or not os.environ.get("KAFKA_HOME"):
         return
     rival_speed, rival_cost = copy_backlog(options, "kafka")
     report.add("MirrorMaker 2: MB/s", rival_speed)
-    report.add("MirrorMaker 2: processor time for a GB, s", rival_cost)
+    report.add("MirrorMaker 2: CPU time for a GB, s", rival_cost)
     report.add("our speed divided by MirrorMaker 2's", speed / rival_speed, at_least=2)
-    report.add("our processor time divided by MirrorMaker 2's", cost / rival_cost, at_most=0.25)
+    report.add("our CPU time divided by MirrorMaker 2's", cost / rival_cost, at_most=0.25)
 
 
 def post(port: int) -> bool:

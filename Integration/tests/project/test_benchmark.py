@@ -76,7 +76,7 @@ def test_two_builds_take_turns(compare):
 def test_a_run_with_and_without_syncs_has_their_ratio(compare):
     lines = output(compare("--rows", "small", "--tiny", "--sync", "off,on")).splitlines()
     heads, _, figures = ([cell.strip() for cell in line.split("|")[2:-1]] for line in lines[:3])
-    assert heads == ["StreamSocial", "StreamSocial, synced", "synced / unsynced"]
+    assert heads == ["StreamSocial", "StreamSocial, fsync", "fsync / no fsync"]
     unsynced, synced, ratio = (float(figure.replace(",", "")) for figure in figures)
     assert ratio == pytest.approx(synced / unsynced, rel=0.02, abs=0.001)
 

@@ -79,8 +79,8 @@ def jit_note(subject: str, is_settled: bool) -> str:
 
 def test_a_headline_comes_from_the_longest_run_with_and_without_fsync() -> None:
     stored = [
-        latencies(5, {"StreamSocial": 1, "StreamSocial, synced": 2}),
-        latencies(70, {"StreamSocial": 3, "StreamSocial, synced": 4}),
+        latencies(5, {"StreamSocial": 1, "StreamSocial, fsync": 2}),
+        latencies(70, {"StreamSocial": 3, "StreamSocial, fsync": 4}),
         latencies(90, {"StreamSocial": 5}),
     ]
     assert "1,000 partitions | 4 | 3 | release 0.5, 70 s |" in words(pages.headlines(stored))
