@@ -87,7 +87,9 @@ package struct ClusterReport: WireStruct {
     /// Whether the broker has asked to be fenced because its disk does not respond.
     package var isDiskHung: Bool {
       get { laterFields.fields.contains { $0.tag == 0 } }
-      set { laterFields.fields = (newValue ? [.init(tag: 0, bytes: [])] : []) + laterFields.fields.filter { $0.tag != 0 } }
+      set {
+        laterFields.fields = (newValue ? [.init(tag: 0, bytes: [])] : []) + laterFields.fields.filter { $0.tag != 0 }
+      }
     }
 
     package init() {}

@@ -160,7 +160,8 @@ extension LogStore {
 }
 
 /// The recovery point knows the log's end after a clean shutdown, and the journal after a crash.
-@Test(arguments: [false, true], 1..<8) func aRaisedBaseOffsetOfTheLastBatchIsCorrected(isClean: Bool, byte: Int) throws {
+@Test(arguments: [false, true], 1..<8) func aRaisedBaseOffsetOfTheLastBatchIsCorrected(isClean: Bool, byte: Int) throws
+{
   let bench = try JournalBench()
   try bench.makeLog().add("one", "two", "six")
   if isClean { bench.stop() } else { bench.run() }

@@ -407,7 +407,8 @@ package final class QuorumNode {
         log.warn(
           "a broker has started without the only replica of partitions",
           "broker=\(loss.broker) topic=\(loss.topic) partitions=\(loss.partitions.count) "
-            + "next=\"start it with its old disk, or give the records up: streamsocial nodes accept-loss \(loss.broker)\"")
+            + "next=\"start it with its old disk, or give the records up: streamsocial nodes accept-loss \(loss.broker)\""
+        )
       }
     }
   }

@@ -112,7 +112,8 @@ final class BrokerRole: @unchecked Sendable {
   /// records, and have continued without them.
   private func recordLostMetadata() {
     let cluster = data.cluster
-    guard let committed = committedAtStart, cluster.knowsThisStart, let own = cluster.image.broker(cluster.nodeID) else {
+    guard let committed = committedAtStart, cluster.knowsThisStart, let own = cluster.image.broker(cluster.nodeID)
+    else {
       return
     }
     committedAtStart = nil
