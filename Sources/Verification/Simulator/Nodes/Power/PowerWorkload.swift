@@ -224,6 +224,8 @@ final class PowerWorkload: Workload {
     if oldBlocks.isEmpty, bytes.count >= 2 * Self.blockBytes, bytes[Self.blockBytes...].starts(with: bytes[8..<16]) {
       oldBlocks = Array(bytes.prefix(2 * Self.blockBytes))
     }
+    // Extending a file that ends within a torn round would create a half-written sector, which no power loss does.
+    guard bytes.count.isMultiple(of: Self.blockBytes) else { return }
     guard !oldBlocks.isEmpty, oldBlocks[8..<16] != bytes[8..<16] else { return }
     let file = try trial.disk.open(path, create: false)
     let end = (bytes.count / Self.blockBytes + 1) * Self.blockBytes
