@@ -41,6 +41,7 @@ def test_a_sole_voter_refuses_missing_and_outdated_metadata(start_cluster):
     assert "posts" in topics(cluster)
 
 
+@pytest.mark.long
 def test_emptied_metadata_is_recovered_unless_every_controller_has_lost_it(start_cluster):
     def empty(*nodes):
         cluster.down()

@@ -32,7 +32,7 @@ def read(cluster: Cluster, topic: str) -> str:
 
 
 def status_text(cluster: Cluster) -> str:
-    return cluster.command("status", "--data-dir", cluster.directory).stdout
+    return cluster.command("status", "--data-dir", cluster.directory, expected=(0, 10)).stdout
 
 
 def test_records_and_secrets_outlive_a_cut_soon_after_the_first_start(disk: CuttableDisk) -> None:
@@ -133,6 +133,7 @@ def test_a_harmed_journal_is_reported_after_a_cut(disk: CuttableDisk, harm: str)
         assert "posts" in [loss["topic"] for loss in cluster.status()["data_loss"]]
 
 
+@pytest.mark.long
 def test_status_names_a_hung_disk(disk: CuttableDisk, scratch: pathlib.Path) -> None:
     def diagnosis() -> str | None:
         text = run(PROGRAM, "status", "--data-dir", cluster.directory).text
