@@ -39,7 +39,7 @@ struct PlatformBenchmark {
     // catches up gets 1,000.
     let steady = try measure(log, count, in: folder + "/steady", milliseconds: 20)
     let catchingUp = try measure(log, count, in: folder + "/behind", milliseconds: nil)
-    print("µs of processor time per event    every 20 ms   1,000 at once")
+    print("µs of CPU time per event          every 20 ms   1,000 at once")
     for (index, sink) in Sink.allCases.enumerated() {
       print(
         sink.rawValue.padding(toLength: 34, withPad: " ", startingAt: 0), text(steady[index]), text(catchingUp[index]))

@@ -837,7 +837,7 @@ def test_times_in_sentences_are_local(browser):
 def test_the_verdict_says_that_all_copies_share_a_machine(browser):
     with FakeDashboard("healthy") as fake, browser.page(fake.address) as page:
         verdict(live(page), "Healthy")
-        expect(page.locator("#verdict-power")).to_have_text("All copies are on one machine.", use_inner_text=True)
+        expect(page.locator("#verdict-power")).to_have_text("All replicas are on one machine.", use_inner_text=True)
 
 
 def test_a_time_of_another_day_has_its_date(browser):

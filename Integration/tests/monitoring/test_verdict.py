@@ -145,7 +145,7 @@ def test_events_that_are_set_aside(social, dashboard):
     assert producer.flush(30) == 0
     until(lambda: ("EventsSetAside", None) in firing(dashboard), 60, "the alert fires", every=0.3)
     status, shown = social.follow_advice()
-    assert "set aside 1 event" in status and "belongs to user-actions-1" in status and "astray" in shown
+    assert "quarantined 1 event" in status and "belongs to user-actions-1" in status and "astray" in shown
 
 
 def test_a_platform_that_died_with_its_supervisor(social):

@@ -380,7 +380,7 @@ def test_an_author_can_edit_a_comment_whose_imported_id_is_also_a_posts(app, kno
 
 
 def test_a_command_shows_what_was_set_aside(app):
-    assert app.command("aside").stdout.decode() == "No event was set aside.\n"
+    assert app.command("aside").stdout.decode() == "No event was quarantined.\n"
     astray = json.dumps({"id": new_id(), "type": "post", "user_id": 61, "text": "astray"})
     app.command("produce", "user-actions", "-p", 0, "--raw", given=f"{astray}\n\x1b[2Jnonsense\n".encode())
     rows = until(

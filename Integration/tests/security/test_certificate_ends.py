@@ -50,5 +50,5 @@ def test_a_certificate_that_ends_soon_is_announced(start_cluster):
     added = cluster.command("nodes", "add", "--roles", "controller", "--data-dir", folder, "-o", "json")
     (controller,) = json.loads(added.stdout)["added"]
     shorten_certificate(folder, controller)
-    wanted = f"a certificate of node {controller}, or its authority, expires in 10 d"
+    wanted = f"a certificate of node {controller}, or its CA, expires in 10 d"
     until(lambda: wanted in json.dumps(cluster.status()["alerts"]), 30, "status names the controller")

@@ -147,7 +147,7 @@ def test_a_thousand_handshakes_at_once(scratch, authority):
             one.settimeout(30)
             while one.recv(1 << 16):
                 pass
-        until(lambda: "no handshake or login within 10 s" in brokers.log(1), 10, "the log says why")
+        until(lambda: "no handshake or authentication within 10 s" in brokers.log(1), 10, "the log says why")
     finally:
         for one in sockets:
             one.close()

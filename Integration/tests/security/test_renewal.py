@@ -229,15 +229,15 @@ class Programs:
         cause()
         self.site.relay.cut()
         until(lambda: all(re.search(reason, news(name)) for name in self.logs), 90, "all logs say why", every=0.3)
-        until(lambda: re.search(f"cannot log in.*({reason})", self.readiness()), 90, "the gateway says why", every=0.3)
+        until(lambda: re.search(f"cannot authenticate.*({reason})", self.readiness()), 90, "the gateway says why", every=0.3)
         asking = ["status", "-b", self.site.open_servers, "--data-dir", self.folder]
         status = run(PROGRAM, *asking).text
-        assert "cannot log in" in status, status
+        assert "cannot authenticate" in status, status
         until(lambda: "The eraser waits: " in run(PROGRAM, *asking).text, 90, "status names the eraser", every=1)
         yield
         self.give_mirror_its_login()
         self.check_that_all_work()
-        until(lambda: "logs in again" in news("eraser"), 90, "the eraser returns", every=0.3)
+        until(lambda: "authentication succeeds again" in news("eraser"), 90, "the eraser returns", every=0.3)
 
 
 @pytest.fixture(scope="module")
@@ -290,7 +290,7 @@ def test_an_authority_is_withdrawn_although_the_nodes_own_key_is_unusable(site: 
     until(lambda: succeeds(*login), 60, "the client's certificate counts")
     whole = {name: (site.folder / name).read_text() for name in ("node.pem", "node-authority.pem")}
     try:
-        with site.awaiting("authorities replaced listener=CLIENTS"):
+        with site.awaiting("CA certificates replaced listener=CLIENTS"):
             (site.folder / "node.pem").write_text(whole["node.pem"][:200])
             (site.folder / "node-authority.pem").write_text(tls.Authority(site.folder, next(NAMES)).file.read_text())
         assert not succeeds(*login)
@@ -354,7 +354,7 @@ def test_status_says_that_a_broker_cannot_log_in(tmp_path: pathlib.Path) -> None
         configure(1, "second", first)
         nodes.stop(1)
         nodes.launch(1)
-        until(lambda: "runs, but cannot log in to" in status(), 90, "status names the cause", every=1)
+        until(lambda: "runs, but cannot authenticate to" in status(), 90, "status names the cause", every=1)
         configure(2, "second", *second)
         until(lambda: status().startswith("HEALTHY: 2 of 2"), 90, "the broker returns", every=1)
     finally:

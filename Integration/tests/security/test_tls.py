@@ -62,7 +62,7 @@ def test_clients_write_and_read_with_tls(brokers, authority):
 
 
 def test_strangers_are_named_in_the_log(brokers, authority, scratch):
-    """Clients that do not use TLS, or do not trust the authority, are rejected. The log says which of the two it is."""
+    """Clients that do not use TLS, or do not trust the CA, are rejected. The log says which of the two it is."""
     address = ("127.0.0.1", int(brokers.servers().split(",")[0].split(":")[1]))
 
     def is_plain_named():
@@ -79,7 +79,7 @@ def test_strangers_are_named_in_the_log(brokers, authority, scratch):
     def is_named():
         with socket.create_connection(address, timeout=10) as raw, pytest.raises(ssl.SSLCertVerificationError):
             context.wrap_socket(raw, server_hostname="127.0.0.1")
-        return "does not trust the authority" in brokers.log(1)
+        return "does not trust the CA" in brokers.log(1)
 
     until(is_named, 30, "the log names the client's truststore")
 

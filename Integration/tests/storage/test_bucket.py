@@ -380,7 +380,7 @@ def test_a_mirrors_login_stays_out_of_the_bucket_and_can_be_given_again(buckets,
     west.up()
     until(lambda: mirror_status(west, "east")["troubles"], 60, "the mirror has tried to reach its source")
     status = mirror(west, "status", "east", code=10)
-    assert "the mirror has no login" in status and secret["command"] in status
+    assert "the mirror has no credentials" in status and secret["command"] in status
     assert read_committed(west.bootstrap, "far", [0]) == [b"first"]
     ok(PROGRAM, *shlex.split(secret["command"].replace("FILE_FOR_THE_SOURCE", str(file)))[1:])
     mirror(west, "status", "east", "--wait")

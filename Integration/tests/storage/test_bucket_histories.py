@@ -108,7 +108,7 @@ def test_a_snapshot_keeps_its_own_records_and_the_choice_can_be_taken_back(bucke
         assert not any("was copied" in log.read_text() for log in cluster.directory.glob("*/*.log"))
         assert cluster.new_producer_id() != used_id
         cluster.add("posts", b"copy")
-        cluster.await_problem("another history")
+        cluster.await_problem("another lineage")
         assert cluster.values("posts") == [b"common", b"copy"]
         assert "bucket claim --set-aside" in cluster.run("bucket", "claim", code=10)
         assert json.loads(cluster.run("bucket", "claim", "--set-aside", "-o", "json"))["claimed"]
@@ -116,9 +116,9 @@ def test_a_snapshot_keeps_its_own_records_and_the_choice_can_be_taken_back(bucke
         assert cluster.values("posts") == [b"common", b"copy"]
 
         cluster.swap_disk(other_disk)
-        assert "another history" in run(PROGRAM, "log", "download", "--data-dir", cluster.directory).error
+        assert "another lineage" in run(PROGRAM, "log", "download", "--data-dir", cluster.directory).error
         cluster.up()
-        cluster.await_problem("another history")
+        cluster.await_problem("another lineage")
         cluster.run("bucket", "claim", "--set-aside")
         cluster.await_backup()
         assert cluster.values("posts") == [b"common", b"original"]
@@ -176,7 +176,7 @@ def test_a_copy_that_is_tried_while_its_original_is_stopped_changes_nothing(buck
         cluster.up()
         assert cluster.values("posts") == [b"precious"]
         cluster.run("topics", "delete", "posts")
-        cluster.await_problem("another history")
+        cluster.await_problem("another lineage")
 
         cluster.swap_disk(other_disk)
         cluster.up()
@@ -224,7 +224,7 @@ def test_a_snapshot_that_starts_at_once_leaves_the_bucket_to_its_running_origina
         original.take_snapshot(copy.log_directory(1))
         shutil.copy(original.directory / "cluster.id", copy.directory)
         with copy:
-            copy.await_problem("another history")
+            copy.await_problem("another lineage")
             assert not any("was copied" in log.read_text() for log in copy.directory.glob("*/*.log"))
             assert "No broker has found" in original.run("bucket", "claim")
 
@@ -249,7 +249,7 @@ def test_records_that_are_set_aside_can_be_written_again(buckets, scratch):
 
         cluster.swap_disk(other_disk)
         cluster.up()
-        cluster.await_problem("another history")
+        cluster.await_problem("another lineage")
         cluster.run("bucket", "claim", "--set-aside")
         cluster.add("posts", b"chosen")
         cluster.await_backup()

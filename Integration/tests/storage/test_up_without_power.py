@@ -48,7 +48,7 @@ def test_records_and_secrets_outlive_a_cut_soon_after_the_first_start(disk: Cutt
         assert read(cluster, "posts").count("hello") == 20
         status = cluster.status()
         assert (status["one_machine"], status["unsynced_topics"], status["power_cut"]) == (True, [], None)
-        assert "A power cut loses no record" in status_text(cluster)
+        assert "A power failure loses no record" in status_text(cluster)
 
 
 def test_the_files_of_a_copied_directory_survive_a_power_loss(disk: CuttableDisk, scratch: pathlib.Path) -> None:
@@ -70,7 +70,7 @@ def test_status_tells_of_a_cut_that_hit_topics_without_syncs(disk: CuttableDisk)
     with Cluster(disk.place / "cluster") as cluster:
         cluster.create_topic("risky")
         cluster.create_topic("careful", configs=[("flush.messages", "1")])
-        assert "one machine. A power cut can lose acknowledged records, because risky does not" in status_text(cluster)
+        assert "one machine. A power failure can lose acknowledged records, because risky" in status_text(cluster)
 
         # A kill leaves the page cache.
         cluster.family.end()
@@ -83,7 +83,7 @@ def test_status_tells_of_a_cut_that_hit_topics_without_syncs(disk: CuttableDisk)
         cluster.properties.append(SYNCS)
         cluster.up()
         assert cluster.status()["power_cut"]["topics"] == ["risky"]
-        assert "records of risky may have been lost in a power cut" in status_text(cluster).splitlines()[0]
+        assert "records of risky may have been lost in a power failure" in status_text(cluster).splitlines()[0]
 
         cluster.down()
         cluster.up()

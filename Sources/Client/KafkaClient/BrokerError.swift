@@ -53,7 +53,7 @@ public enum BrokerError: Error, Equatable, Sendable, CustomStringConvertible {
   }
 
   static let advertised = "at its advertised address"
-  static let slowLogin = "the login got no answer in time; brokers delay it after wrong passwords"
+  static let slowLogin = "authentication timed out; brokers delay it after wrong passwords"
 
   /// Whether a retry may help, perhaps with another broker.
   package var maySoonPass: Bool {

@@ -76,7 +76,7 @@ public final class Connection {
     sqlite3_file_control(handle, "main", SQLITE_FCNTL_JOURNAL_POINTER, &log)
     guard let log, let sync = log.pointee.pMethods?.pointee.xSync else { return }
     let code = sync(log, SQLITE_SYNC_FULL)
-    guard code == SQLITE_OK else { throw DatabaseError(code: code, message: "the log cannot be synced", context: path) }
+    guard code == SQLITE_OK else { throw DatabaseError(code: code, message: "the log cannot be fsynced", context: path) }
   }
 
   public func prepare(_ sql: String) throws(DatabaseError) -> Statement { try Statement(self, sql) }

@@ -26,7 +26,7 @@ final class LoopSecurity: TransportSecurity {
         period.end <= now
         ? "expired at \(Timestamp.wholeSeconds(milliseconds: period.end * 1000))"
         : "is not valid before \(Timestamp.wholeSeconds(milliseconds: period.start * 1000))"
-      throw NetworkError(.other, "TLS: the certificate or its authority \(fault)")
+      throw NetworkError(.other, "TLS: the certificate or its CA \(fault)")
     }
     (context, validity) = (new, period)
   }

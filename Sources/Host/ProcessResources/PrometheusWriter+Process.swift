@@ -4,7 +4,7 @@ extension PrometheusWriter {
   /// The metrics that every process has, under Prometheus' own names.
   public mutating func write(_ process: ProcessFigures) {
     if let seconds = process.cpuSeconds {
-      metric("process_cpu_seconds_total", .counter, "Processor time in user and system mode.")
+      metric("process_cpu_seconds_total", .counter, "CPU time in user and system mode.")
       sample(seconds)
     }
     gauge("process_resident_memory_bytes", process.residentBytes, "Resident memory.")

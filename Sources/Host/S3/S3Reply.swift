@@ -45,7 +45,7 @@ struct S3Reply {
   private static func archived(_ key: String, in storageClass: String?) -> ObjectFailure {
     let name = storageClass.map { " in the storage class \($0.filter { $0.isLetter || $0 == "_" }.prefix(40))" } ?? ""
     return ObjectFailure(
-      refusal: "an object is archived\(name); bring it back in the store, and remove the rule that archives: \(key)")
+      refusal: "an object is archived\(name); restore it in the object store, and remove the lifecycle rule: \(key)")
   }
 
   /// Nil after a success. The store's own message is left out, because it may quote a key.
@@ -69,9 +69,9 @@ struct S3Reply {
       case ("RequestTimeTooSkewed", _): "; correct this machine's clock"
       case ("ExpiredToken", _): "; renew the keys"
       case ("AuthorizationHeaderMalformed", _), (_, 300..<400): "; check streamsocial.remote.region and the address"
-      case (_, 401), (_, 403): "; check the keys, and their rights to get, put, delete and list objects"
-      case (_, 501): "; see docs/reference/stores.md for what a store must support"
-      case (_, 507): "; the store is full"
+      case (_, 401), (_, 403): "; check the credentials, and their permissions to get, put, delete and list objects"
+      case (_, 501): "; see docs/reference/stores.md for what an object store must support"
+      case (_, 507): "; the object store is full"
       default: ""
       }
     return unavailability(of: "the bucket", advice: advice)

@@ -59,7 +59,7 @@ struct StoreTrial {
 
   private static func unfit(_ fault: String) -> ObjectFailure {
     ObjectFailure(
-      refusal: "the store \(fault), which keeps leaders from undoing each other's work; use another one from "
+      refusal: "the object store \(fault), which keeps leaders from undoing each other's work; use another one from "
         + "docs/reference/stores.md")
   }
 }

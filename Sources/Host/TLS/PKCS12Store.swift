@@ -20,7 +20,8 @@ final class PKCS12Store {
       return d2i_PKCS12(nil, &start, buffer.count)
     }
     guard let store = parsed else {
-      throw TLSError("it is neither PEM nor a complete PKCS#12 store; openssl x509 -inform DER converts a certificate")
+      throw TLSError(
+        "it is neither PEM nor a complete PKCS#12 keystore; openssl x509 -inform DER converts a certificate")
     }
     defer { PKCS12_free(store) }
     // The standard has two forms of the empty password. Like Java, we check the file only if there is a password.

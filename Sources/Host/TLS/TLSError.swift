@@ -41,7 +41,7 @@ extension TLSError {
     case SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE:
       return TLSError("the client sent no certificate, but ssl.client.auth=required demands one")
     case SSL_R_TLSV1_ALERT_UNKNOWN_CA:
-      return TLSError("the \(peer) does not trust the authority of the \(own)'s certificate; check its truststore")
+      return TLSError("the \(peer) does not trust the CA of the \(own)'s certificate; check its truststore")
     case SSL_R_SSLV3_ALERT_CERTIFICATE_EXPIRED:
       return TLSError("the \(peer) rejects the \(own)'s certificate, which has expired")
     case SSL_R_SSLV3_ALERT_BAD_CERTIFICATE, SSL_R_SSLV3_ALERT_CERTIFICATE_UNKNOWN,

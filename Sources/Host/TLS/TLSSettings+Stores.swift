@@ -63,7 +63,7 @@ extension TLSSettings.Store {
     // With this option, keytool gives the key the new store's password. Without it, it fails if the two differ.
     let hasOwnPassword = !keyPassword.isEmpty && keyPassword != password
     return TLSError(
-      "only Java reads a \(format) store. Convert it, then set \(setting).location=\(converted) and "
+      "only Java reads a \(format) keystore. Convert it, then set \(setting).location=\(converted) and "
         + "\(setting).type=PKCS12\(hasOwnPassword ? ", and remove ssl.key.password" : ""):\n"
         + "  keytool -importkeystore -srckeystore \(quoted(path)) -srcstoretype \(format) "
         + "-destkeystore \(quoted(converted)) -deststoretype PKCS12\(hasOwnPassword ? " -destkeypass unused" : "")")

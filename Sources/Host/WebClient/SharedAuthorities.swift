@@ -60,7 +60,7 @@ final class SharedAuthorities: Sendable {
     let folder = file == nil || withSystem ? usual(folder: true) : nil
     return loaded.withLock { loaded in
       if let loaded { return loaded.value }
-      loaded = try? RenewedSecret(file: path, named: "the authorities in \(path)", say: say) { _ in
+      loaded = try? RenewedSecret(file: path, named: "the CA certificates in \(path)", say: say) { _ in
         guard let store = Store(curl.functions, file: path, folder: folder) else {
           throw SecretError("the file has no certificate in PEM, or a damaged one")
         }

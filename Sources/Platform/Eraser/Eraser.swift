@@ -47,8 +47,8 @@ package struct Eraser: Sendable {
       }
       if !bucketsWithVersions.isEmpty {
         places.append(
-          "in the old versions that the store keeps at \(bucketsWithVersions.joined(separator: " and ")). "
-            + "Delete those in the store; see docs/reference/stores.md#versions-and-archives")
+          "in the old versions that the object store keeps at \(bucketsWithVersions.joined(separator: " and ")). "
+            + "Delete them there; see docs/reference/stores.md#versions-and-archives")
       }
       return places.isEmpty ? "" : ", except " + places.joined(separator: ". It also remains ")
     }

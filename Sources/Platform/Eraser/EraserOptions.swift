@@ -76,13 +76,13 @@ package struct EraserOptions: Sendable {
     case ErasureError.readerBehind(.group(let name), _):
       ". Let it catch up, or delete it. To erase nevertheless: --ignore-group \(Shell.word(name))"
     case ErasureError.readerBehind(.mirror, _):
-      ". Let it catch up; `streamsocial mirror status` there says why it is behind. It must also copy the topics *-history"
+      ". Let it catch up; `streamsocial mirror status` there says why it is behind. It must also mirror the topics *-history"
     case ErasureError.readerBehind(.results, _): ". Start the platform, and let it catch up"
     case ErasureError.readerBehind(.replicas, _), ErasureError.stillOnDisk:
       ". Erase again when `streamsocial status` shows all replicas in sync"
     case ErasureError.openTransaction: ". `streamsocial transactions list` shows it"
     case let error as KnownMirrors.Unreachable:
-      ". If it needs a login: --mirror-config FILE. If it is gone for good: streamsocial erase --forget-mirror \(Shell.word(error.servers))"
+      ". If it requires authentication: --mirror-config FILE. If it is gone for good: streamsocial erase --forget-mirror \(Shell.word(error.servers))"
     default: ""
     }
   }

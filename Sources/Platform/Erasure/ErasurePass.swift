@@ -183,7 +183,7 @@ package struct ErasurePass {
       guard try isUnfinished || withDeletions.contains(partition) || hasContent(log, below: cut, blanking) else {
         continue
       }
-      site.report("copying \(partition) to its history")
+      site.report("copying \(partition) to its archive topic")
       blanked += try EditionWriter.write(partition, upTo: cut, blanking, site)
     }
   }

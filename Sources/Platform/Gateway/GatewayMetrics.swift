@@ -117,7 +117,7 @@ struct GatewayMetrics: Sendable {
     for (sink, count) in errors.sorted(by: Self.byName) { page.sample(count, Self.label(sink)) }
     page.metric(
       "streamsocial_results_set_aside_total", .counter,
-      "Records that a consumer has set aside, because they are not valid events.")
+      "Records that a consumer has quarantined, because they are not valid events.")
     eachPartition { _, progress, labels in page.sample(progress.asides, labels) }
   }
 

@@ -25,7 +25,7 @@ public enum RecordError: Error, Equatable, Sendable {
   /// Why a record is not valid. Needs no allocation.
   public enum StaticReason: String, Sendable {
     case length = "record length out of range"
-    case varint = "variable-length number too long or cut off"
+    case varint = "variable-length number too long or truncated"
     case key = "key length out of range"
     case value = "value length out of range"
     case headerCount = "header count out of range"

@@ -67,7 +67,8 @@ public struct LoginKey: Sendable {
     }
     guard secret.count >= shortestSecret else {
       throw Mistake(
-        reason: "a secret of less than \(shortestSecret) bytes can be guessed. Give your login a longer one")
+        reason:
+          "a secret of less than \(shortestSecret) bytes can be guessed. Configure a longer one in the token issuer")
     }
     return LoginKey(material: .secret(secret))
   }

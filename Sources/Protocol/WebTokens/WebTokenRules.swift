@@ -11,7 +11,7 @@ public struct WebTokenRules: Sendable {
     case signature = "its signature is wrong"
     case issuer = "it has another issuer (iss)"
     case audience = "it has another audience (aud)"
-    case purpose = "it is a refresh token, or has another purpose than a login"
+    case purpose = "it is a refresh token, or is not meant for authentication"
     case binding = "it is bound to a client's key (cnf), which cannot be checked here"
     case expiry = "it has expired, or has no expiry (exp)"
     case early = "it is not valid yet (nbf)"

@@ -121,7 +121,7 @@ package struct MirrorReport: WireStruct {
       case .overtaken: "lacks records that the source has already deleted"
       case .replaced: "belongs to a topic that the source has deleted and created again"
       case .deleted: "no longer exists at the source"
-      case .denied: "may not be read with the mirror's login"
+      case .denied: "may not be read by the mirror's principal"
       case .unreadable: "has a batch at the source that is damaged, or older than record format 2"
       case .compacted: "may keep deleted keys, because it was behind for longer than delete.retention.ms"
       }

@@ -82,8 +82,8 @@ extension DemoResult {
     if let residentBytesMax {
       lines.append("brokers' memory           \(Text.fixed(Double(residentBytesMax) / 1_048_576, 1)) MB at most")
     }
-    if let brokerCPUSeconds { lines.append("brokers' processor time   \(Text.fixed(brokerCPUSeconds, 1)) s") }
-    if let consumerCPUSeconds { lines.append("consumers' processor time \(Text.fixed(consumerCPUSeconds, 1)) s") }
+    if let brokerCPUSeconds { lines.append("brokers' CPU time         \(Text.fixed(brokerCPUSeconds, 1)) s") }
+    if let consumerCPUSeconds { lines.append("consumers' CPU time       \(Text.fixed(consumerCPUSeconds, 1)) s") }
     for sink in sinks { lines.append(Text.padded(sink.rawValue, to: 26) + (problem(of: sink) ?? "equals the log")) }
     return lines.joined(separator: "\n")
   }

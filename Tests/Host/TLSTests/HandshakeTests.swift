@@ -111,7 +111,7 @@ extension TLSSettings {
     }
     let client = TLSSettings(trusting: authority)
     #expect(try refusal(server, TLSSettings(trusting: foreign)).client.contains("not accepted"))
-    #expect(try refusal(server, TLSSettings(trusting: foreign)).server.contains("does not trust the authority"))
+    #expect(try refusal(server, TLSSettings(trusting: foreign)).server.contains("does not trust the CA"))
     #expect(try refusal(TLSSettings(trusting: authority, showing: expired), client).client.contains("expired"))
     #expect(try refusal(TLSSettings(trusting: authority, showing: elsewhere), client).client.contains("mismatch"))
     var strict = server

@@ -171,7 +171,7 @@ public final class BrokerConnection: Sendable {
     var handshake = SaslHandshakeRequest()
     handshake.mechanism = login.mechanism.name
     let offer = try exchange(handshake, version: 1, on: &state, by: deadline)
-    let offered = offer.mechanisms.isEmpty ? " on a port without logins" : ", only \(offer.mechanisms.joined(separator: ", "))"
+    let offered = offer.mechanisms.isEmpty ? " on a listener without SASL" : ", only \(offer.mechanisms.joined(separator: ", "))"
     try BrokerError.check(offer.errorCode, "the broker does not support \(login.mechanism.name)\(offered)")
     var token: [UInt8] = []
     do {

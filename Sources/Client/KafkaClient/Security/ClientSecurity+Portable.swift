@@ -31,7 +31,7 @@ extension ClientSecurity {
     let text = lines.map { PropertiesFile.line($0, $1) }.joined(separator: "\n")
     guard text.utf8.count <= Int16.max else {
       throw properties.problem(
-        "its stores are too large for a mirror (24 KB); keep only the source's authority in them")
+        "its keystore and truststore are too large for a mirror (24 KB); keep only the source's CA in them")
     }
     return text
   }

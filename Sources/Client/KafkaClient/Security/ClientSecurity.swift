@@ -80,7 +80,7 @@ public final class ClientSecurity: Sendable {
     var advice: String {
       (user + password).utf8.allSatisfy { $0 < 0x80 }
         ? ""
-        : ". The login has characters beyond ASCII. Apache Kafka misreads these in a file in UTF-8; "
+        : ". The credentials contain non-ASCII characters. Apache Kafka misreads these in a file in UTF-8; "
           + #"write them like \u00e4 in the files of both broker and client"#
     }
   }
@@ -145,7 +145,7 @@ public final class ClientSecurity: Sendable {
       }
       let opened = try Self.open(new, tokens)
       guard opened.context?.validity?.contains(WallClock.milliseconds / 1000) != false else {
-        throw SecretError("the certificate or its authority has expired, or is not valid yet")
+        throw SecretError("the certificate or its CA has expired, or is not valid yet")
       }
       if let source = new.tokenSource { tokens?.replace(source) }
       return opened

@@ -18,13 +18,13 @@ final class LoginRecord: Sendable {
   private static let reportPause = Duration.seconds(20)
 
   private static let delay =
-    "cannot log in: no answer came in time; brokers delay their refusal of a wrong password or token"
+    "cannot authenticate: the attempt timed out; brokers delay their rejection of a wrong password or token"
 
   var failure: String? {
     state.withLock { $0.failure }.flatMap { .now - $0.seen < Self.failureLifetime ? $0.reason : nil }
   }
 
-  func noteRejection(_ reason: String) { note("cannot log in: \(reason)") }
+  func noteRejection(_ reason: String) { note("cannot authenticate: \(reason)") }
 
   private func note(_ text: String) {
     let isNews = state.withLock { state in
@@ -47,6 +47,6 @@ final class LoginRecord: Sendable {
       state.failure = nil
       return state.reported.take() != nil
     }
-    if wasReported { ClientSecurity.say("logs in again") }
+    if wasReported { ClientSecurity.say("authentication succeeds again") }
   }
 }

@@ -59,12 +59,12 @@ extension ActiveController {
       return Refusal(code: .invalidConfig, message: "Only `streamsocial mirror` sets \(MirrorMark.setting.name).")
     }
     if let before, before.role == .following, after?.role != .following || after?.epoch ?? .zero < before.epoch {
-      return Self.refused("\(topic) is a copy. To write to it, switch or promote the mirror \(before.mirror).")
+      return Self.refused("\(topic) is a mirror topic. To write to it, switch or promote the mirror \(before.mirror).")
     }
     guard let after, after.role == .following else { return nil }
     // A broker's request may arrive after the promotion.
     guard let mirror = image.mirror(after.mirror), mirror.state.isCopying, mirror.copies(topic: topic) else {
-      return Self.refused("No mirror \(after.mirror) copies \(topic).")
+      return Self.refused("No mirror \(after.mirror) replicates \(topic).")
     }
     return nil
   }

@@ -38,7 +38,7 @@ struct MetadataLogOpener {
     do throws(LogError) {
       let log = try open(recoveryPoint: synced, start: start)
       if log.logEndOffset < synced {
-        damage = damage ?? "the log ends at \(log.logEndOffset), but was synced up to \(synced)"
+        damage = damage ?? "the log ends at \(log.logEndOffset), but was fsynced up to \(synced)"
         try run(beforeLoss)
       }
       if log.segmentBaseOffsets[0] > start ?? .zero {

@@ -131,7 +131,7 @@ package struct ReplicationPlan: Sendable {
     for topic in topics {
       if topic.minInSync == nil { return "the settings of \(topic.name) cannot be read" }
       if let offline = topic.partitions.first(where: \.inSync.isEmpty) {
-        return "\(topic.name)-\(offline.index) has no leader from which to copy it"
+        return "\(topic.name)-\(offline.index) has no leader to replicate from"
       }
     }
     return nil

@@ -67,7 +67,7 @@ package final class NodeLogin {
         var lifetime = TimeSpan.zero
         if hasMechanism {
           let response = try SaslAuthenticateResponse.decodeFrame(frame, version: 1).response
-          guard response.errorCode == 0 else { return .failed(response.errorMessage ?? "login rejected") }
+          guard response.errorCode == 0 else { return .failed(response.errorMessage ?? "authentication failed") }
           token = response.authBytes
           lifetime = .milliseconds(response.sessionLifetimeMs)
         } else {

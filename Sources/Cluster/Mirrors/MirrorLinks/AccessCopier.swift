@@ -108,15 +108,15 @@ final class AccessCopier {
       let answer = answers.first, answers.allSatisfy({ $0.agrees(with: answer) })
     else {
       isBusy = false
-      wait = "the source's brokers have not yet told the same rights and users"
+      wait = "the source's brokers do not yet report the same ACLs and users"
       return
     }
     orders.problems = []
     notes = []
     if answer.refusal == .denied {
-      orders.complain("the mirror's login needs Describe on the source's cluster, to find its groups and rights")
+      orders.complain("the mirror's principal needs Describe on the source's cluster, to list its groups and ACLs")
     }
-    if answer.refusal == .hidden { notes.append("the source does not tell its rights, so none are copied") }
+    if answer.refusal == .hidden { notes.append("the source does not list its ACLs, so none are copied") }
     let countdown = Countdown()
     let hasRights = answer.rights.map { copyRights($0, definition, countdown) } ?? (answer.refusal != .denied)
     let hasUsers = withdrawPasswords(answer.passwords, definition, countdown)
@@ -124,7 +124,7 @@ final class AccessCopier {
       guard let self else { return }
       self.isBusy = false
       self.problems = self.orders.problems
-      self.wait = !hasRights ? "rights are being copied" : !hasUsers ? "outdated passwords are being removed" : nil
+      self.wait = !hasRights ? "ACLs are being copied" : !hasUsers ? "outdated passwords are being removed" : nil
       if self.wait == nil {
         self.completeAt = began
         if definition.rights.count + definition.users.count > 1000 { self.nextRound = began + .seconds(5) }
@@ -139,15 +139,15 @@ final class AccessCopier {
     -> Bool
   {
     guard data.cluster.file.value(.authorizerClassName)?.text?.isEmpty == false else {
-      if !source.isEmpty { notes.append("this cluster has no authorizer, so the source's rights are not copied") }
+      if !source.isEmpty { notes.append("this cluster has no authorizer, so the source's ACLs are not copied") }
       return true
     }
     let local = data.cluster.image.security.acls.entries.sorted { $0.key < $1.key }.map(\.value)
     let plan = RightsPlan(source: source, local: local, copied: definition.rights)
-    let advice = "these rights stay revoked here, although the source has them. Revoke them there, or grant them here"
+    let advice = "these ACLs stay revoked here, although the source has them. Revoke them there, or grant them here"
     if let note = sentence(advice, Set(plan.withheld.map(\.summary))) { notes.append(note) }
     if !plan.deletions.filters.isEmpty {
-      orders.send(plan.deletions, countdown) { $0.filterResults.map { ("a right", $0.errorCode, $0.errorMessage) } }
+      orders.send(plan.deletions, countdown) { $0.filterResults.map { ("an ACL", $0.errorCode, $0.errorMessage) } }
     }
     guard plan.fingerprints != definition.rights else {
       grant(plan, countdown)
@@ -156,14 +156,14 @@ final class AccessCopier {
     orders.send(orders.change(.rights, to: plan.fingerprints, from: definition.rights), countdown) {
       [weak self] response in
       if response.responses.first?.errorCode == 0 { self?.grant(plan, countdown) }
-      return response.responses.map { ("the list of rights", $0.errorCode, $0.errorMessage) }
+      return response.responses.map { ("the list of ACLs", $0.errorCode, $0.errorMessage) }
     }
     return false
   }
 
   private func grant(_ plan: RightsPlan, _ countdown: Countdown) {
     guard !plan.creations.creations.isEmpty else { return }
-    orders.send(plan.creations, countdown) { $0.results.map { ("a right", $0.errorCode, $0.errorMessage) } }
+    orders.send(plan.creations, countdown) { $0.results.map { ("an ACL", $0.errorCode, $0.errorMessage) } }
   }
 
   /// Carries out a `UserPlan`. Returns whether there was nothing to delete.

@@ -85,7 +85,7 @@ final class CatalogCopier {
         for result in response?.results ?? [] {
           if result.errorCode == 0 { described?[result.resourceName] = result.configs }
           if result.errorCode == ErrorCode.topicAuthorizationFailed.rawValue {
-            self?.orders.complain("the mirror's login needs DescribeConfigs on the topic \(result.resourceName)")
+            self?.orders.complain("the mirror's principal needs DescribeConfigs on the topic \(result.resourceName)")
           }
         }
         countdown.arrived()
@@ -108,7 +108,7 @@ final class CatalogCopier {
       }
       plan.add(topic, described: described[topic.name ?? ""], local: local)
     }
-    conflicts = plan.conflicts.prefix(5).map { "the topic \($0) exists here, and is no copy of the source's" }
+    conflicts = plan.conflicts.prefix(5).map { "the topic \($0) exists here, and is not a mirror topic" }
     if !plan.creations.topics.isEmpty {
       orders.send(plan.creations, countdown) { $0.topics.map { ($0.name, $0.errorCode, $0.errorMessage) } }
     }

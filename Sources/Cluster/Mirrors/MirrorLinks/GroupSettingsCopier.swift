@@ -25,7 +25,8 @@ final class GroupSettingsCopier {
   /// Says that the source refuses to list the groups with settings.
   var note: String? {
     guard isListDenied else { return nil }
-    return "the settings of share groups whose workers have never run are not copied, because the mirror's login lacks "
+    return
+      "the settings of share groups whose workers have never run are not copied, because the mirror's principal lacks "
       + "DescribeConfigs on the cluster"
   }
 

@@ -47,7 +47,7 @@ final class OffsetCopier {
 
   var notes: [String] {
     let left = sentence(
-      "these groups have no offsets at the source any more, but still have their copies here", abandoned)
+      "these groups have no offsets at the source any more, but still have mirrored offsets here", abandoned)
     return [source.note, last?.note, left, settings.note].compactMap(\.self) + (last?.notes(with: lastComplete) ?? [])
   }
 
@@ -146,7 +146,7 @@ final class OffsetCopier {
   private func take(_ response: SourceOffsets?, of group: String, _ round: OffsetRound) {
     guard let response else { return round.fail(group, "the source does not answer") }
     if response.errorCode == ErrorCode.groupAuthorizationFailed.rawValue {
-      round.problem = "the mirror's login needs Describe on the group \(printable(group))"
+      round.problem = "the mirror's principal needs Describe on the group \(printable(group))"
     }
     // Groups of other kinds have no such offsets.
     guard response.errorCode != ErrorCode.groupIdNotFound.rawValue else { return }

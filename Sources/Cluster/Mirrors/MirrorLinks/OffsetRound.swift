@@ -9,7 +9,7 @@ final class OffsetRound {
     case notServed = "these share groups are not copied, because this cluster lacks the feature share.version=1"
     case startsUntold = "the source does not tell the starts of these share groups, so they are not copied"
     case settingsDenied =
-      "the settings of these share groups are not copied, because the mirror's login lacks DescribeConfigs on them"
+      "the settings of these share groups are not copied, because the mirror's principal lacks DescribeConfigs on them"
     case nearestSettings =
       "these share groups have the nearest settings that the group.share.* limits of this cluster's brokers allow"
     case localSettings = "these share groups keep settings here that the source does not show"

@@ -59,7 +59,7 @@ final class SourceLink {
     hasLostLogin = host.isLostInRestore(login: definition.login)
     guard !hasLostLogin else { return }
     do { security = try Self.security(definition.login, on: data, host) } catch {
-      obstacle = "the mirror's login cannot be used: \(error)"
+      obstacle = "the mirror's credentials cannot be used: \(error)"
     }
   }
 
@@ -91,13 +91,14 @@ final class SourceLink {
   var problem: String? {
     if let obstacle { return obstacle }
     if hasLostLogin, definition.state.isCopying, !isClosed {
-      return "the mirror has no login, because this cluster was restored and a backup has no secrets. Repeat "
+      return "the mirror has no credentials, because this cluster was restored and a backup has no secrets. Repeat "
         + "`mirror create` with --source-config"
     }
     // A broker that dies during a handshake fails it only once.
     let lasting = rejections.filter { $1.last - $1.first >= .seconds(1) && data.now - $1.last < Self.rejectionLasts }
     if let reason = lasting.values.map(\.reason).min() {
-      return "the mirror cannot log in at the source: \(printable(reason)). Repeat `mirror create` with --source-config"
+      return
+        "the mirror cannot authenticate to the source: \(printable(reason)). Repeat `mirror create` with --source-config"
     }
     guard let key = Self.needed.first(where: { key in connections.values.contains { $0.lacking.contains(key) } }) else {
       return nil

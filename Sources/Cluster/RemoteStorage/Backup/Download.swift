@@ -34,8 +34,8 @@ package struct Download: Sendable {
       }
       if let stored, ChoiceFile(in: directory.path, bench.files).isOutdated(by: stored, below: missing.upperBound) {
         throw ConfigurationError(
-          "the bucket may have another history's records of \(name). Start the cluster, and run "
-            + "`streamsocial bucket claim`. If that finds no other history, stop the cluster and download again")
+          "the bucket may have another lineage's records of \(name). Start the cluster, and run "
+            + "`streamsocial bucket claim`. If that finds no other lineage, stop the cluster and download again")
       }
       let start = min(max(missing.lowerBound, stored?.start ?? .zero), missing.upperBound)
       let bytes = stored?.pieces(in: start..<missing.upperBound).recordBytes ?? 0

@@ -102,7 +102,7 @@ final class OwnerWatch {
   }
 
   private func noteOwnership(_ done: Done) {
-    if rival != nil { data.log.info("the bucket belongs to this history now", "choice=\(cluster.lineage.choice)") }
+    if rival != nil { data.log.info("the bucket belongs to this lineage now", "choice=\(cluster.lineage.choice)") }
     rival = nil
     tiers.ownership = .own
     done(nil)

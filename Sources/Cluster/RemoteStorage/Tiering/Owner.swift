@@ -55,7 +55,7 @@ extension BucketLayout {
 extension ObjectFailure {
   package static let otherHistory = ObjectFailure(
     .conflict,
-    "the bucket belongs to another history of this cluster, so this one is not backed up. One of them is a copy, or "
+    "the bucket belongs to another lineage of this cluster, so this one is not backed up. One of them is a clone, or "
       + "was restored. To choose: `streamsocial bucket claim`")
 
   /// Nodes that have lost all their disks found a new cluster with the old id. It must not replace the only backup.

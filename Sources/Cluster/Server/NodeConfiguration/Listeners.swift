@@ -143,7 +143,7 @@ extension StatedSettings {
       if isDoubtful || !controllerNames.contains(listener.name) || (isSecure && !listener.isLoopback) {
         refuse(place, problem)
       } else if isSecure {
-        warn(place, "\(problem). It has no encryption and no login")
+        warn(place, "\(problem). It has no encryption and no authentication")
       }
     }
   }

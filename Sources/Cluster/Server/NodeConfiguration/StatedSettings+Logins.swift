@@ -43,7 +43,7 @@ extension StatedSettings {
           + "\(allowance)=true (KAFKA_STREAMSOCIAL_ALLOW_PLAIN_WITHOUT_TLS)")
     } else if !listener.isLoopback, let open = mechanisms.first(where: { $0 == .plain || $0 == .oauthBearer }) {
       warn(
-        line: line, "\(listener.name) has no TLS, so anybody on the way can read and repeat a login with \(open.name)")
+        line: line, "\(listener.name) has no TLS, so an eavesdropper can read and replay \(open.name) credentials")
     }
   }
 
@@ -64,7 +64,7 @@ extension StatedSettings {
     if !url.isProviderURL, !isRefused(line: line) {
       refuse(line: line, "\(line) must begin with https://, http:// or file:")
     } else if url.lowercased().hasPrefix("http://"), !url.isLoopbackURL {
-      warn(line: line, "\(line) has no TLS, so anybody on the way can replace the keys and log in as any user")
+      warn(line: line, "\(line) has no TLS, so an on-path attacker can replace the keys and authenticate as any user")
     }
     let issuer = Setting.saslOAuthBearerExpectedIssuer
     if value(issuer, of: listener, for: .oauthBearer)?.text?.isEmpty != false {

@@ -19,14 +19,14 @@ extension BrokerConfiguration {
     guard settings.keyStore != nil || !settings.certificateChain.isEmpty else {
       throw ConfigurationError(
         "\(listener.name) has security protocol \(listener.securityProtocol.rawValue) and no certificate: "
-          + "ssl.keystore.location names a file in PEM or PKCS#12 with the certificate, those of its authorities and "
+          + "ssl.keystore.location names a file in PEM or PKCS#12 with the certificate, its CA chain and "
           + "the private key")
     }
     let demand = value(.sslClientAuth, of: listener)?.description
     settings.clientAuthentication = demand.flatMap { .init(rawValue: $0) } ?? .none
     if settings.clientAuthentication != .none, settings.trustStore == nil, settings.trustedCertificates == nil {
       throw ConfigurationError(
-        "\(listener.name): ssl.client.auth needs ssl.truststore.location, a file with the authorities of clients")
+        "\(listener.name): ssl.client.auth needs ssl.truststore.location, a file with the clients' CA certificates")
     }
     return settings
   }

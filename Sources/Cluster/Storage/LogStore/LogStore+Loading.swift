@@ -64,7 +64,8 @@ extension LogStore {
     suspectShortenedLogs(knownEnds: knownEnds)
     log.info("logs opened", "partitions=\(count) clean=\(wasCleanShutdown) scanned_bytes=\(scanned)")
     if let first = retired.strays.folders.first {
-      log.warn("folders are set aside", "folders=\(retired.strays.folders.count) names=\"*-stray\" first=\(first.name)")
+      log.warn(
+        "folders are quarantined", "folders=\(retired.strays.folders.count) names=\"*-stray\" first=\(first.name)")
     }
     if wasCleanShutdown, let first = missing.min() {
       isWhole = false

@@ -220,7 +220,7 @@ package final class LogStore {
     checkpoints.forgetEarlierLog(name, open)
     if let stray = retired.strays.take(id) {
       plan.stray = stray
-      log.info("log that was set aside is used again", "partition=\(name) folder=\(stray)")
+      log.info("quarantined log is used again", "partition=\(name) folder=\(stray)")
     }
     return plan
   }
@@ -271,9 +271,9 @@ package final class LogStore {
       let folder = try retired.setAside(
         name, topicID: topicID, unique: UUID128.random(using: &random),
         wallClock: max(wallClock, retentionClock.latest))
-      log.warn("log set aside", "partition=\(name) reason=\"\(reason)\" folder=\(folder)")
+      log.warn("log quarantined", "partition=\(name) reason=\"\(reason)\" folder=\(folder)")
     } catch {
-      log.error("log cannot be set aside", "partition=\(name) reason=\"\(error)\"")
+      log.error("log cannot be quarantined", "partition=\(name) reason=\"\(error)\"")
     }
   }
 

@@ -48,7 +48,7 @@ package struct NewLog: @unchecked Sendable {
       if let owner = try directory.owner(of: name), owner != id.topic {
         // The log of a deleted topic could not be removed. Its records must not appear in this one.
         let aside = try directory.setAside(name, unique: owner, now: wallClock)
-        self.log.warn("log of another topic set aside", "partition=\(name) folder=\(aside)")
+        self.log.warn("log of another topic quarantined", "partition=\(name) folder=\(aside)")
       }
       if let stray, !files.exists(folder), files.exists(directory.path + "/" + stray) {
         try directory.takeBack(stray, as: name)

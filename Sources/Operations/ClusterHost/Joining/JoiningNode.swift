@@ -125,7 +125,7 @@ package struct JoiningNode {
     else {
       throw ClusterError(
         .notPossible,
-        "the cluster uses TLS. Add --command-config FILE with an administrator's login, and the cluster's authority in "
+        "the cluster uses TLS. Add --command-config FILE with an administrator's credentials, and the cluster's CA in "
           + "PEM as ssl.truststore.location")
     }
     let issuer = ClusterCertificates(in: file.lastIndex(of: "/").map { String(file[..<$0]) } ?? ".")
@@ -152,7 +152,7 @@ package struct JoiningNode {
     }
     guard text.contains("PRIVATE KEY") else { throw ClusterError(.environment, "\(file) lacks the private key") }
     guard (try? CertificateNames.isSigned(text, byOneOf: LocalFiles.read(authority) ?? "")) == true else {
-      throw ClusterError(.environment, "\(file) was not issued by the cluster's authority, \(authority)")
+      throw ClusterError(.environment, "\(file) was not issued by the cluster's CA, \(authority)")
     }
     guard let valid = names.hosts.first else {
       throw ClusterError(

@@ -10,7 +10,7 @@ extension MonitorMetrics {
     for (consumer, labels) in all where consumer.state != ConsumerView.elsewhere {
       page.sample(consumer.state == "running" ? 1 : 0, labels)
     }
-    page.metric("streamsocial_consumer_set_aside_total", .counter, "Records that a consumer set aside, because they are not valid events.")
+    page.metric("streamsocial_consumer_set_aside_total", .counter, "Records that a consumer quarantined, because they are not valid events.")
     for (consumer, labels) in all {
       if let count = consumer.setAside { page.sample(count, labels) }
     }

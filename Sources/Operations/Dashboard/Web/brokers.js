@@ -52,7 +52,7 @@ export function showBrokers(model, about, now) {
     setText(row.bytesOut, isCounted ? `out ${bytes(broker.bytesOutPerSecond)}` : "");
     setText(named.p99, latency(broker.producePercentile99));
     setText(named.memory, bytes(broker.residentBytes));
-    setAttribute(named.memory, "title", `${isKnown(broker.cpuCores) ? `${broker.cpuCores.toFixed(2)} cores busy` : "processor time unknown"}, ${isKnown(broker.openFiles) ? `${count(broker.openFiles)} open files` : "open files unknown"}`);
+    setAttribute(named.memory, "title", `${isKnown(broker.cpuCores) ? `${broker.cpuCores.toFixed(2)} cores busy` : "CPU usage unknown"}, ${isKnown(broker.openFiles) ? `${count(broker.openFiles)} open files` : "open files unknown"}`);
     setText(named.disk, bytes(broker.diskUsedBytes));
     setAttribute(named.disk, "title", isKnown(broker.diskFreeBytes) ? `${bytes(broker.diskFreeBytes)} free` : "free space unknown");
     setText(named.seen, lastSeen(now - broker.lastSeen));

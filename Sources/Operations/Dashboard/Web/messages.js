@@ -160,8 +160,8 @@ function messageDetail(message) {
   parts.push(element("pre", { text: cut(text, shownMax) }));
   const notes = [];
   if (message.valueEncoding === "base64") notes.push("not UTF-8: shown as base64");
-  if (message.truncated) notes.push("cut by the server");
-  if (text.length > shownMax) notes.push(`cut after ${count(shownMax)} characters`);
+  if (message.truncated) notes.push("truncated by the server");
+  if (text.length > shownMax) notes.push(`truncated after ${count(shownMax)} characters`);
   if (notes.length) parts.push(element("p", { class: "empty", text: `${notes.join("; ")}.` }));
   return parts;
 }

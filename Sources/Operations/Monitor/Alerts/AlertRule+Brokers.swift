@@ -66,7 +66,7 @@ extension AlertRule {
         nil, "test events through broker \(broker.id) fail: \(error)",
         probe.lacksReplicas
           ? "too few replicas are in sync; bring the missing brokers back: " + context.command("status")
-          : "users of this broker have the same problem; check whether it is paused or cut off, and read "
+          : "users of this broker have the same problem; check whether it is paused or unreachable, and read "
             + "\(context.commands.log(of: broker.id)): " + context.command("status"))
       // A change of leader passes by itself. Too few in-sync replicas do not: somebody must start a broker.
       finding.isCertain = (context.model.partitions.underMinISR ?? 0) > 0
@@ -98,7 +98,7 @@ extension AlertRule {
       // Between 80 % of the limit and the limit, the alert keeps its state.
       guard time > slowSyncMilliseconds else { return time > slowSyncMilliseconds * 0.8 ? .unknown() : .well() }
       return .bad(
-        nil, "a sync of broker \(broker.id) takes \(Phrase.time(time)) (median of a minute), and writes wait for it",
+        nil, "an fsync on broker \(broker.id) takes \(Phrase.time(time)) (median of a minute), and writes wait for it",
         "look for other work on its disk (`iostat -x 1`), or give it a faster one")
     }
   }
@@ -122,7 +122,7 @@ extension AlertRule {
       return [
         .bad(
           nil, reason.text,
-          "check the disk (`dmesg`, `df`), repair or replace it, and start the broker again: it copies the lost data")
+          "check the disk (`dmesg`, `df`), repair or replace it, and start the broker again: it replicates the lost data")
       ]
     }
     let alive = context.model.brokers.filter { $0.state != .failed && $0.state != .shutdown }

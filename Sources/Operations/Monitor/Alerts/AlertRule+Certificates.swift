@@ -25,7 +25,7 @@ extension AlertRule {
     let verb = left > 0 ? "expires in \(Phrase.time(Double(left)))," : "expired"
     return .bad(
       subject,
-      "a certificate of \(subject), or its authority, \(verb) at \(Timestamp.wholeSeconds(milliseconds: end))",
+      "a certificate of \(subject), or its CA, \(verb) at \(Timestamp.wholeSeconds(milliseconds: end))",
       "replace the file in its ssl.keystore.location, or new connections fail; see docs/guides/security.md")
   }
 }

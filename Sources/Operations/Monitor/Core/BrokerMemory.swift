@@ -41,7 +41,7 @@ struct BrokerMemory: Sendable {
   static let paused = "its process is paused"
   static let diskHung = "its disk does not respond"
   /// The beginning of the transition of a broker that other nodes refuse.
-  private static let lockedOut = "runs, but cannot log in to"
+  private static let lockedOut = "runs, but cannot authenticate to"
 
   var view: BrokerView
   private var silentRounds = 0

@@ -124,7 +124,7 @@ struct Judgement {
         ? none(.critical, .unavailable, "no active controller") : []
     }
     if facts.observation.quorumIsDenied {
-      let text = "the quorum cannot be judged, because this login lacks Describe on the cluster"
+      let text = "the quorum cannot be judged, because this principal lacks Describe on the cluster"
       return [Finding(code: "quorum-denied", subject: "", severity: .warning, text: text, word: .degraded)]
     }
     // While the controller changes, the quorum does not answer for a moment.

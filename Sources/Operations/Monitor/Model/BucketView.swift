@@ -33,7 +33,7 @@ public struct BucketView: Codable, Sendable, Equatable {
     let size = storedBytes.map { "\(Phrase.bytes(Double($0))) of records" } ?? "the size is unknown"
     let least = storedBytes == nil ? "at least " : ""
     let backup = backupLagMilliseconds.map { "the backup is \(least)\(Phrase.time(Double($0))) behind" }
-    let versions = keepsVersions == true ? "; the store keeps deleted records as old versions" : ""
+    let versions = keepsVersions == true ? "; the object store keeps deleted records as old versions" : ""
     return "Bucket: \(size); \(backup ?? "there is no backup")\(versions)"
   }
 }

@@ -25,7 +25,7 @@ public struct PlatformView: Codable, Sendable, Equatable {
       var progress = "is \(Phrase.time(Double(behindMilliseconds))) behind"
       if behindMilliseconds == 0 { progress = "has them all" }
       if state == "starting" { progress = "is starting" }
-      return "Notifications: the webhook \(progress)." + (trouble.map { " The last trouble: \($0)." } ?? "")
+      return "Notifications: the webhook \(progress)." + (trouble.map { " Last error: \($0)." } ?? "")
     }
   }
 

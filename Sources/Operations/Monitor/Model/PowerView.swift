@@ -42,7 +42,7 @@ extension PowerView {
     }
     unsyncedTopics = Self.unsyncedTopics(observation)
     cut = Outage(observation)
-    let machine = isOneMachine == true ? "All copies are on one machine." : nil
+    let machine = isOneMachine == true ? "All replicas are on one machine." : nil
     let hasTopics = observation.metadata?.topics.isEmpty == false
     sentence = [machine, hasTopics ? risk(observation.syncRules) : nil, cut == nil ? nil : Outage.advice].compactMap(
       \.self
@@ -64,13 +64,13 @@ extension PowerView {
 
   private func risk(_ rules: [String: SyncRule]) -> String? {
     guard let topics = unsyncedTopics else { return nil }
-    let loss = "A power cut\(isOneMachine == true ? "" : " of all copies") can lose acknowledged records, because"
+    let loss = "A power failure\(isOneMachine == true ? "" : " of all replicas") can lose acknowledged records, because"
     guard topics.isEmpty else {
-      return "\(loss) \(Phrase.topics(topics)) \(topics.count == 1 ? "does" : "do") not sync (flush.messages)."
+      return "\(loss) \(Phrase.topics(topics)) \(topics.count == 1 ? "does" : "do") not fsync (flush.messages)."
     }
     let unclean = rules.filter(\.value.allowsUncleanElection).keys.sorted()
     guard unclean.isEmpty else { return "\(loss) unclean.leader.election.enable is on for \(Phrase.topics(unclean))." }
-    return "A power cut loses no record acknowledged with acks=all, because all topics sync."
+    return "A power failure loses no record acknowledged with acks=all, because all topics fsync."
   }
 }
 
@@ -82,12 +82,12 @@ extension PowerView.Outage {
   }
 
   var text: String {
-    "acknowledged records of \(Phrase.topics(topics)) may have been lost in a power cut before "
+    "acknowledged records of \(Phrase.topics(topics)) may have been lost in a power failure before "
       + Timestamp.wholeSeconds(milliseconds: at)
   }
 
   /// What the operator can do, and how the notice ends.
   static let advice =
-    "After the last cut, compare the newest records with what the producers sent. Its notice "
+    "After the power failure, compare the newest records with what the producers sent. Its notice "
     + "ends after \(PowerReport.noticeDays) days, or when each broker has been shut down cleanly and started again."
 }

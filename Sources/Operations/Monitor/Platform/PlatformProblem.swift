@@ -60,11 +60,13 @@ struct PlatformProblem: Equatable {
         reason: "shows whether the partitions of users' posts have leaders and enough replicas")
       let login = NextCommand(
         command: "streamsocial topics list -b \(Phrase.word(servers)) --command-config FILE_OF_THE_GATEWAY",
-        reason: "tries the gateway's login; correct that file, and the gateway reads it again")
+        reason: "tests the gateway's credentials; correct that file, and the gateway reads it again")
+      // The second wording comes from gateways of release 0.5.
+      let isRejected = reason.hasPrefix("cannot authenticate") || reason.hasPrefix("cannot log in")
       return PlatformProblem(
         kind: .writesFailing, subject: subject, severity: .critical, word: word,
         text: "\(users) cannot post through \(name): \(reason)", headline: Judgement.sentence("\(users) cannot post"),
-        next: reason.hasPrefix("cannot log in") ? login : partitions)
+        next: isRejected ? login : partitions)
     case .down:
       return PlatformProblem(
         kind: .gatewayDown, subject: subject, severity: .critical, word: word,
@@ -116,9 +118,9 @@ struct PlatformProblem: Equatable {
     let words = "consume \(Phrase.word(aside.topic)) -p \(aside.partition) -o \(aside.offset):\(aside.offset + 1) -e"
     return PlatformProblem(
       kind: .setAside, severity: .warning, word: .degraded,
-      text: "consumers have set aside \(Phrase.count(aside.count, "event")), which users will not see "
+      text: "consumers have quarantined \(Phrase.count(aside.count, "event")), which users will not see "
         + "(\(aside.topic)-\(aside.partition)@\(aside.offset): \(aside.reason))",
-      headline: "Events were set aside.",
+      headline: "Events were quarantined.",
       next: NextCommand(
         command: commands.asking(servers, words),
         reason: "shows the last one; correct its producer, or send such events through the gateway"))

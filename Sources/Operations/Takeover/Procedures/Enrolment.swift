@@ -67,7 +67,7 @@ package struct Enrolment: Procedure {
     let source = audit.source
     guard source.id != here.id else {
       throw TakeoverError(
-        .refused, "\(definition.servers) is this cluster itself, or has its id. Name the copy's cluster with -b")
+        .refused, "\(definition.servers) is this cluster itself, or has its id. Name the target cluster with -b")
     }
     guard definition.source.isEmpty || definition.source == source.id else {
       throw TakeoverError(
@@ -75,7 +75,7 @@ package struct Enrolment: Procedure {
     }
     for name in audit.topics {
       guard let mark = here.marks[name], mark.role == .following, mark.mirror != definition.name else { continue }
-      throw TakeoverError(.refused, "the mirror \(mark.mirror) copies \(name) already. Add --exclude \(name)")
+      throw TakeoverError(.refused, "the mirror \(mark.mirror) already replicates \(name). Add --exclude \(name)")
     }
     let own = audit.topicsInBoth
     guard own.isEmpty || rejoins else {
@@ -87,7 +87,7 @@ package struct Enrolment: Procedure {
     for name in own where source.marks[name]?.role == .following {
       guard source.marks[name]?.source == here.topics[name]?.topicId else { continue }
       throw TakeoverError(
-        .refused, "the source still copies \(name) from this cluster. Switch or promote its mirror first")
+        .refused, "the source still mirrors \(name) from this cluster. Switch or promote its mirror first")
     }
   }
 

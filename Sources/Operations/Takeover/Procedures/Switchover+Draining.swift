@@ -35,7 +35,7 @@ extension Switchover {
     if let name = audit.topics.first(where: { source.marks[$0]?.role == .following }) {
       throw TakeoverError(
         .refused,
-        "at the source, \(name) is itself a copy. Switch or promote its mirror \(source.marks[name]?.mirror ?? "") first"
+        "at the source, \(name) is a mirror topic. Switch or promote its mirror \(source.marks[name]?.mirror ?? "") first"
       )
     }
     if case let waiting = here.topics(.fenced, of: definition.name), !waiting.isEmpty {
@@ -53,7 +53,7 @@ extension Switchover {
       throw TakeoverError(
         .refused,
         "the source has deleted these topics, and a switch would bring them back: \(deleted.listed). Delete their "
-          + "copies, or add --keep-deleted", next: (.here, ["topics", "delete", first]))
+          + "mirror topics, or add --keep-deleted", next: (.here, ["topics", "delete", first]))
     }
   }
 
@@ -64,7 +64,7 @@ extension Switchover {
       return "the topic \(name) is copied, but the source does not show it to this command's principal"
     }
     return audit.topics.first { !audit.areRelated($0) }.map {
-      "the topic \($0) has no copy here. Check that the mirror's principal may see it, or leave it out with --exclude"
+      "the topic \($0) is not mirrored. Check that the mirror's principal may see it, or leave it out with --exclude"
     }
   }
 
@@ -223,7 +223,7 @@ extension Switchover {
     if flaw("a switch does not wait for the last rights") { return nil }
     if status.rightsCopiedAt ?? -1 < since { return try deadline.wait(status.whyOffsetsOrRightsWait, at: now) }
     guard let missing = audit.rights(onlyAt: .source).first else { return nil }
-    return try deadline.wait("this right is not copied yet: \(missing.summary)", at: now)
+    return try deadline.wait("this ACL is not copied yet: \(missing.summary)", at: now)
   }
 }
 

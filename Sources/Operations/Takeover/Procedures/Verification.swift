@@ -91,7 +91,7 @@ package struct Verification: Procedure {
 
   /// Sentences about what a mirror that follows should close by itself.
   private func gaps(_ audit: Audit, groups: [GroupFacts]) -> [String] {
-    var gaps = audit.topics.filter { !audit.areRelated($0) }.map { "the topic \($0) has no copy here" }
+    var gaps = audit.topics.filter { !audit.areRelated($0) }.map { "the topic \($0) is not mirrored" }
     gaps += audit.orphans.map { "the source does not show the topic \($0)" }
     gaps += audit.shorterPartitions.map(audit.lateStart)
     let rows = Dictionary((audit.status?.partitions ?? []).map { ($0.place, $0) }) { $1 }
@@ -104,9 +104,9 @@ package struct Verification: Procedure {
     }
     let others = audit.groupsWithOtherOffsets(after: groups).filter(definition.copies(group:))
     gaps += others.map { "the group \($0) has other offsets here" }
-    gaps += audit.rights(onlyAt: .source).map { "this right is missing here: \($0.summary)" }
+    gaps += audit.rights(onlyAt: .source).map { "this ACL is missing here: \($0.summary)" }
     if audit.status?.rightsCopiedAt ?? -1 < deadline.since {
-      gaps += audit.rights(onlyAt: .here).map { "the source lacks this right: \($0.summary)" }
+      gaps += audit.rights(onlyAt: .here).map { "the source lacks this ACL: \($0.summary)" }
     }
     return gaps
   }

@@ -112,7 +112,7 @@ package final class ClusterSite: ErasureSite {
     var needsBackup = offsets.keys.contains { if case .events = $0 { true } else { false } }
     if flaw("events are deleted before the backup has their history") { needsBackup = false }
     if needsBackup {
-      try waitForBuckets("has the history") { report, waited in report.backupLag < waited }
+      try waitForBuckets("has the archive topic") { report, waited in report.backupLag < waited }
     }
     let starts = Dictionary(uniqueKeysWithValues: offsets.map { ($0.place, $1) })
     try cluster.ask(about: .topics(topics.names)) { try $0.orders.deleteRecords(before: starts) }

@@ -8,7 +8,7 @@ package struct CopiesSetAside: Error, CustomStringConvertible {
 
   package var description: String {
     let named = Text.list(places.map { "\($0.path) (broker \($0.broker))" }, limit: 10)
-    return "the cluster at \(servers) has set records aside, which may still have erased words: \(named). "
+    return "the cluster at \(servers) has quarantined records, which may still have erased words: \(named). "
       + "They go after streamsocial.stray.retention.ms. To end that sooner, delete such a folder of a disk. For the "
       + "bucket, delete nothing, but lower the setting and restart the brokers. Then erase again"
   }

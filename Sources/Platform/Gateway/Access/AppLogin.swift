@@ -34,7 +34,9 @@ public final class AppLogin: Sendable {
         throw Failure(description: "\(source.name): \(error)")
       }
       if supply.keys.contains(where: \.isWeak) {
-        say("\(source.name): a secret for HS256 should have at least 32 bytes. Give your login a longer one")
+        say(
+          "\(source.name): a secret for HS256 should have at least 32 bytes. Configure a longer one in the token issuer"
+        )
       }
       return supply
     }

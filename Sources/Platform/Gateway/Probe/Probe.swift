@@ -127,7 +127,7 @@ final class Probe {
     let wasQuiet = asides.recent(at: core.seconds) == nil
     asides.read(sink, progress, aside: reading.aside, at: core.seconds)
     if wasQuiet, let aside = asides.recent(at: core.seconds)?.newest {
-      say("\(sink.rawValue) has set aside \(aside.partition)@\(aside.offset): \(aside.reason)")
+      say("\(sink.rawValue) has quarantined \(aside.partition)@\(aside.offset): \(aside.reason)")
     }
   }
 

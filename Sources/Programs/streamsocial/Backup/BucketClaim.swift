@@ -38,9 +38,9 @@ enum BucketClaim {
     guard let fork = reports.compactMap(\.fork).max(by: { $0.choice < $1.choice }) else {
       if let problem = reports.flatMap(\.problems).first {
         throw ClusterError(
-          .notPossible, "no broker has found another history, but work in the bucket fails: \(problem)")
+          .notPossible, "no broker has found another lineage, but work in the bucket fails: \(problem)")
       }
-      commands.show(json(nil, isClaimed: false), or: "No broker has found another history in the bucket.")
+      commands.show(json(nil, isClaimed: false), or: "No broker has found another lineage in the bucket.")
       return .success
     }
     guard arguments[setAside] else {
@@ -85,9 +85,9 @@ enum BucketClaim {
   private static func offer(_ fork: BucketFork, _ commands: NodeCommands) -> String {
     let time = String(decoding: Timestamp.text(milliseconds: max(0, fork.lastWrittenAt)), as: UTF8.self)
     return """
-      The bucket belongs to another history of this cluster\(fork.lastWrittenAt < 0 ? "" : ", which last ran at \(time)").
+      The bucket belongs to another lineage of this cluster\(fork.lastWrittenAt < 0 ? "" : ", which last ran at \(time)").
       To keep that one, stop this cluster. If its disks are gone, `restore` brings it back.
-      If you choose this one, the other can no longer be restored from the bucket. Its records are set aside for
+      If you choose this one, the other can no longer be restored from the bucket. Its records are quarantined for
       streamsocial.stray.retention.ms, and until then its own disks can claim the bucket back.
       To choose this one, also if you have only moved its directories: \(commands.place.command("bucket claim --set-aside"))
       """

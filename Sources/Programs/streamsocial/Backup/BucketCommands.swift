@@ -22,8 +22,8 @@ enum BucketCommands {
   static let restore: Command = Command(
     "restore", summary: "Restore a cluster from its S3 backup, or check the backup",
     discussion: """
-      Brings back records at their offsets, topics, settings, users, rights and the offsets of groups, and says up to
-      which moment everything is there. The nodes must be stopped, and their directories empty. Restore every node, one
+      Restores records at their offsets, topics, settings, users, ACLs and consumer group offsets, and reports up to
+      which time the data is complete. The nodes must be stopped, and their directories empty. Restore every node, one
       after the other, before you start any. The nodes take the old cluster's id and objects over. For a drill
       beside a running cluster, add --copy: no later deletion or erasure in a copy reaches the old objects.
       """,

@@ -71,7 +71,7 @@ enum LogRecover {
   }
 
   private static func text(_ records: DivergedRecords, of topic: String, _ arguments: Arguments) -> String {
-    guard records.count > 0 else { return "Found no record of \(topic) that is only set aside." }
+    guard records.count > 0 else { return "Found no record of \(topic) that exists only in quarantine." }
     let produce = "produce \(Shell.word(topic))"
     let command =
       arguments[BucketCommands.config].isEmpty

@@ -198,7 +198,7 @@ enum Up {
     }
     let seconds = Double(time.components.seconds) + Double(time.components.attoseconds) / 1e18
     if let lines = ClusterSecurity.clientLines(in: options.dataDirectory) {
-      Terminal.print("\nClients must log in. They need these properties, which are also in \(lines.file):\n")
+      Terminal.print("\nClients must authenticate. They need these properties, which are also in \(lines.file):\n")
       Terminal.print(lines.text.split(separator: "\n").map { "  \($0)" }.joined(separator: "\n") + "\n")
       do throws(BrokerError) { _ = try await Admin.connect(to: addresses.joined(separator: ",")) } catch {
         say("these properties do not work: \(error). See docs/guides/security.md#a-lost-password")

@@ -50,7 +50,7 @@ enum AsideCommand {
   private static func place(_ aside: SocialReader.Aside) -> String { "\(aside.partition)@\(aside.offset)" }
 
   private static func table(_ rows: [Row]) -> String {
-    guard !rows.isEmpty else { return "No event was set aside." }
+    guard !rows.isEmpty else { return "No event was quarantined." }
     var table = Table(["AT", "REASON", "VALUE"])
     for (aside, _) in rows {
       let value = ControlCharacters.escaped(aside.value, keepsLayout: false)

@@ -78,7 +78,7 @@ enum MirrorCommand {
     lines += status.waits.map { "Waiting: \($0)." } + MirrorSession.notes(status.notes)
     guard status.word != .promoted else { return lines }
     if status.partitions.contains(where: \.needsRejoin)
-      || status.problems.contains(where: { $0.contains("is no copy") })
+      || status.problems.contains(where: { $0.contains("exists here, and is") })
     {
       let words = "mirror create \(status.name) --from \(Shell.word(status.servers)) --rejoin\(login)"
       lines.append("To save what exists only here, and follow again: \(place.command(words))")
@@ -89,7 +89,7 @@ enum MirrorCommand {
       lines.append("To give it credentials: \(place.command(words))")
     }
     if let row = status.partitions.first(where: { $0.problem == .deleted }) {
-      lines.append("To delete the copy, too: \(place.command("topics delete \(row.topic)"))")
+      lines.append("To delete the mirror topic, too: \(place.command("topics delete \(row.topic)"))")
     }
     if status.word == .disconnected {
       lines.append(
@@ -112,7 +112,8 @@ enum MirrorCommand {
     guard !definition.state.isCopying else {
       throw ClusterError(
         .refused,
-        "the mirror still copies. To end that first: \(session.place.command("mirror promote \(session.name)"))")
+        "the mirror is still replicating. To end that first: \(session.place.command("mirror promote \(session.name)"))"
+      )
     }
     try await session.cluster.ask { try $0.orders.alter(.cluster, definition.deletion) }
     session.show(["deleted": session.name.json], or: ["Deleted the mirror \(session.name). Its topics stay."])

@@ -14,9 +14,9 @@ import Wire
 enum MirrorCreation {
   static let from = Option.text("from", "HOST:PORT,…", help: "Brokers of the source, as this cluster reaches them")
     .required()
-  static let topics = Option.repeated("topic", "PATTERN", help: "Copy only these topics; * stands for any text")
-  static let excluded = Option.repeated("exclude", "PATTERN", help: "Do not copy these topics")
-  static let groups = Option.repeated("group", "PATTERN", help: "Copy only these groups' offsets")
+  static let topics = Option.repeated("topic", "PATTERN", help: "Mirror only these topics; * stands for any text")
+  static let excluded = Option.repeated("exclude", "PATTERN", help: "Do not mirror these topics")
+  static let groups = Option.repeated("group", "PATTERN", help: "Mirror only these groups' offsets")
   static let rejoins = Option.flag(
     "rejoin", help: "Make existing topics read-only, and save the records that only they have")
   static let discards = Option.flag("discard", help: "With --rejoin: delete those records after saving them")

@@ -70,7 +70,7 @@ enum MirrorPromotion {
 
   private static func limits(_ outcome: Promotion.Outcome, _ definition: MirrorDefinition) -> [String] {
     var lines = definition.filterOptions.isEmpty ? [] : ["The mirror had these filters:\(definition.filterOptions)"]
-    lines += MirrorSession.naming("Rights name these topics, but they are not here", outcome.absentTopics)
+    lines += MirrorSession.naming("ACLs name these topics, but they are not here", outcome.absentTopics)
     lines += MirrorSession.naming(
       "These groups have read here, so their offsets are not the source's", outcome.status.localGroups)
     if outcome.status.knownGroupCount != 0 {

@@ -160,7 +160,7 @@ extension MirrorStatus {
 
   func completeness(despite problems: [String]) -> String {
     guard let time = completeUntil.map(MirrorSession.time) else { return "It is not known to have been complete." }
-    return problems.isEmpty ? "Complete until \(time)." : "Apart from the troubles below, complete until \(time)."
+    return problems.isEmpty ? "Complete until \(time)." : "Apart from the problems below, complete until \(time)."
   }
 
   var contents: String {

@@ -42,7 +42,7 @@ enum Status {
         ? json(status, target, look, platform, seesAll: seesAll, eraserTrouble: eraserTrouble).text()
         : text(status, look.alerts, platform, SharedOptions.place(arguments)))
     if !isJSON, seesAll == false {
-      Terminal.print("\nThis login may not see all topics. The verdict and the tolerated failures cover only those it sees.")
+      Terminal.print("\nThis principal may not see all topics. The verdict and the tolerated failures cover only those it sees.")
     }
     // `erase` needs the platform's directory, and finds the brokers there.
     let folder = SharedOptions.connectDirectory

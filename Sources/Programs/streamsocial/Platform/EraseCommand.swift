@@ -40,7 +40,7 @@ enum EraseCommand {
     discussion: """
       Copies each partition without the deleted and replaced texts to the topic user-actions-history, and deletes the old
       records. This cannot be undone. The platform goes on meanwhile, and results can still be rebuilt. Other programs that
-      read user-actions from its start must read the history first. Nothing is deleted while a group or a mirror lacks
+      read user-actions from its start must read that topic first. Nothing is deleted while a group or a mirror lacks
       records. You can interrupt the command, and run it again.
 
       Without --now it does only the steps that are due, so run it every day. `platform --erase` does that for you.

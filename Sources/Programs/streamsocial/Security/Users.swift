@@ -51,9 +51,9 @@ enum Users {
         "warning: these brokers still accept the old password with PLAIN. Change user_\(user) in sasl.jaas.config of "
           + "their properties files, and restart them")
     } else if try ClusterSecurity.keep(password) {
-      Terminal.print("The old password no longer logs in. \(file) has the new one.")
+      Terminal.print("The old password is no longer valid. \(file) has the new one.")
     } else {
-      Terminal.print("The old password no longer logs in. Write the new one into \(file).")
+      Terminal.print("The old password is no longer valid. Write the new one into \(file).")
     }
     return .success
   }
@@ -61,7 +61,7 @@ enum Users {
   private static func belongsToNodes(_ user: String) -> ClusterError {
     ClusterError(
       .notPossible,
-      "nothing was changed: nodes log in as “\(user)”, so only their files decide about this password. "
+      "nothing was changed: nodes authenticate as “\(user)”, so only their files decide about this password. "
         + "Change sasl.jaas.config in each node's properties file: see docs/guides/security.md#nodes")
   }
 
@@ -101,7 +101,7 @@ enum Users {
       guard user.name == ClientSecurity.ofThisProcess.credentials?.user else { continue }
       throw ClusterError(
         .notPossible,
-        "nothing was deleted: you are logged in as “\(user.name)”, and would lock yourself out. Log in as another "
+        "nothing was deleted: you are authenticated as “\(user.name)”, and would lock yourself out. Connect as another "
           + "administrator, or replace the password: "
           + SharedOptions.place(arguments).command("users create \(Shell.word(user.name))"))
     }

@@ -33,7 +33,7 @@ extension Operator {
         }
       }
     }
-    do { try stopAndDownload() } catch let refusal as ConfigurationError where "\(refusal)".contains("another history")
+    do { try stopAndDownload() } catch let refusal as ConfigurationError where "\(refusal)".contains("another lineage")
     {
       // A new disk learns of an earlier claim only after a while. The refusal asks for this.
       try start(storm.present)

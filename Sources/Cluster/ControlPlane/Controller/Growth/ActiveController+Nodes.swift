@@ -113,7 +113,7 @@ extension ActiveController {
       }
       if !partition.hasLeader {
         throw refused(
-          "\(topic)-\(place.partition) has no leader from which to copy it. Start one of its brokers. If the disk "
+          "\(topic)-\(place.partition) has no leader to replicate from. Start one of its brokers. If the disk "
             + "is lost, start the broker with an empty one, and see what `status` says")
       }
       if takers.count(where: { !replicas.contains($0) }) < replicas.count(where: { !stays($0) }) {

@@ -72,7 +72,7 @@ extension ActiveController {
     }
     let leaving = image.standings.filter { $0.value == .draining }.keys.sorted().flatMap(image.partitions(on:))
     if let id = leaving.first(where: { image.partition($0)?.hasLeader == false }), let topic = image.topic(id.topic) {
-      obstacle = "\(topic.name)-\(id.partition) has no leader from which to copy it"
+      obstacle = "\(topic.name)-\(id.partition) has no leader to replicate from"
     }
     let targets = image.reassigning.compactMap(image.partition).flatMap(\.addingReplicas)
     if let target = targets.filter({ !image.isActive($0) }).min() {

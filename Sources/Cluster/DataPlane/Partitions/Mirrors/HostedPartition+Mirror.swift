@@ -19,7 +19,7 @@ extension HostedPartition {
 
   var whyReadOnly: String {
     isMirror
-      ? "\(name.topic) is a read-only copy until the mirror \(mirrorMark?.mirror ?? "") is switched or promoted"
+      ? "\(name.topic) is a read-only mirror topic until the mirror \(mirrorMark?.mirror ?? "") is switched or promoted"
       : "\(name.topic) is read-only, because its clients move to another cluster"
   }
 

@@ -126,7 +126,7 @@ final class LeaderUploads {
       case .publish(let next):
         if let stored, next.setAside.count > stored.setAside.count, next.asideReason == .lost {
           data.log.error(
-            "the bucket has records that this leader lacks; they are set aside",
+            "the bucket has records that this leader lacks; they are quarantined",
             "partition=\(partition.name) from=\(next.end) to=\(stored.end) folder=\(bucket.layout.folder(of: core.id))")
           let lost = min(next.end, stored.end)..<stored.end
           data.storage.losses.recordSoon(DataLoss(.truncated, partition.name, lost, at: data.wallClock))
@@ -176,7 +176,7 @@ final class LeaderUploads {
       }
       if next.start > log.logStartOffset {
         data.log.warn(
-          "another history has deleted records that only the bucket had",
+          "another lineage has deleted records that only the bucket had",
           "partition=\(partition.name) from=\(log.logStartOffset) to=\(next.start)")
       }
       publish(next, done)
@@ -200,7 +200,7 @@ final class LeaderUploads {
       tag = answer.tag
       if next.asideReason == .unexplained, next.setAside.count > manifest?.setAside.count ?? .max {
         data.log.warn(
-          "objects that no manifest explains are set aside",
+          "objects that no manifest lists are quarantined",
           "partition=\(partition.name) objects=\(next.setAside.count) folder=\(bucket.layout.folder(of: core.id))")
       }
       let dropped = core.published(next)
@@ -381,7 +381,8 @@ final class LeaderUploads {
     guard let manifest, let end = manifest.setAside.last?.end, manifest.asideReason == .lost, !partition.isMirror,
       data.storage.retentionTime.subtracting(clamping: manifest.setAsideAt) < 3_600_000
     else { return nil }
-    return "the leader has lost records below offset \(end); they are set aside in \(bucket.layout.folder(of: core.id))"
+    return
+      "the leader has lost records below offset \(end); they are quarantined in \(bucket.layout.folder(of: core.id))"
   }
 
   func add(to figures: inout Tiers.Figures) {

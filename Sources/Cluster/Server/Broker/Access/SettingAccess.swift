@@ -37,7 +37,7 @@ private func denial<Row: SettingsResult>(settingsOf type: Int8, _ name: String) 
 private func denial<Row: SettingsResult>(lettersOf group: String) -> Row {
   Row(
     32, group, code: ErrorCode.clusterAuthorizationFailed.rawValue,
-    message: "The settings for dead letters also need AlterConfigs on the cluster, because letters copy records.")
+    message: "Dead-letter settings also need AlterConfigs on the cluster, because they make brokers copy records.")
 }
 
 extension DescribeConfigsRequest: AuthorizedRequest {

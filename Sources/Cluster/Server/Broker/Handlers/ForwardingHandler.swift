@@ -29,7 +29,7 @@ final class ForwardingHandler {
     // The controller cannot refuse this, because a mirror sends it the same request.
     for topic in (request as? CreatePartitionsRequest)?.topics ?? [] {
       guard let mark = data.cluster.image.mark(ofTopic: topic.name), mark.role == .following else { continue }
-      let reason = "\(topic.name) is a copy. Add the partitions at the source of the mirror \(mark.mirror)."
+      let reason = "\(topic.name) is a mirror topic. Add the partitions at the source of the mirror \(mark.mirror)."
       return context.reply(request.failed(.policyViolation, reason))
     }
     context.pass(gate) { [weak self] bytes in self?.ask(context, request, bytes: bytes) }

@@ -101,15 +101,15 @@ extension MetricsPage {
           .adding("partition", "\(partition.name.partition)").adding("topic", partition.name.topic))
     }
     let sync = "kafka_log_logflushstats_logflushrateandtimems"
-    page.metric(sync, .gauge, "Duration of syncs of partitions' logs in the last minute, in milliseconds.")
+    page.metric(sync, .gauge, "Duration of partition log fsyncs in the last minute, in milliseconds.")
     let syncs = data.counts.syncs.merged(at: data.at)
     for (quantile, text) in Self.quantiles {
       page.sample(syncs.quantile(quantile).map { Double($0) / 1000 } ?? .nan, PrometheusLabels("quantile", text))
     }
-    counter(sync + "_count_total", Int(clamping: data.counts.syncs.total), "Number of syncs since the start.")
+    counter(sync + "_count_total", Int(clamping: data.counts.syncs.total), "Number of fsyncs since the start.")
     page.metric(
       "streamsocial_awaited_sync_seconds", .gauge,
-      "Duration of the syncs that acknowledgements have waited for in the last minute.")
+      "Duration of the fsyncs that acknowledgements have waited for in the last minute.")
     let awaited = data.counts.awaitedSyncs.merged(at: data.at)
     for (quantile, text) in Self.quantiles {
       page.sample(awaited.quantile(quantile).map { Double($0) / 1e6 } ?? .nan, PrometheusLabels("quantile", text))

@@ -7,7 +7,7 @@ extension MetricsPage {
     guard !mirrors.isEmpty else { return }
     let figures: [(name: String, help: String, value: (MirrorStatus) -> Double?)] = [
       (
-        "lag_seconds", "What a promotion would lose. Absent during the first copy.",
+        "lag_seconds", "What a promotion would lose. Absent during initial replication.",
         { $0.lag.map { Double($0) / 1000 } }
       ),
       (

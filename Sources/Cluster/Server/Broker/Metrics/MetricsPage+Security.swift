@@ -6,7 +6,7 @@ import Security
 extension MetricsPage {
   mutating func writeSecurity() {
     page.metric(
-      "kafka_server_socket_server_metrics_failed_authentication_total", .counter, "Failed SASL logins on a listener.")
+      "kafka_server_socket_server_metrics_failed_authentication_total", .counter, "Failed SASL authentications on a listener.")
     for (name, processor, counts) in [
       (facts.clientListener, "0", facts.data?.connections), (facts.controllerListener, "1", facts.control?.connections),
     ] {
@@ -32,7 +32,7 @@ extension MetricsPage {
     guard !ends.isEmpty else { return }
     page.metric(
       "streamsocial_certificate_expiry_timestamp_seconds", .gauge,
-      "When a listener's certificate, or one of its authorities, expires.")
+      "When a listener's certificate, or one of its CAs, expires.")
     for (listener, end) in ends.sorted(by: { $0.key < $1.key }) {
       page.sample(end / 1000, PrometheusLabels("listener", listener))
     }

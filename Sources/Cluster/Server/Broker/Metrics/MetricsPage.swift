@@ -148,7 +148,7 @@ package struct MetricsPage {
     let turns = [("control", facts.control?.turns), ("data", facts.data?.turns)]
     page.metric(
       "streamsocial_loop_longest_turn_seconds", .gauge,
-      "The longest turn of a loop in the last minute, in processor time. During a turn, no other client is served.")
+      "The longest turn of a loop in the last minute, in CPU time. During a turn, no other client is served.")
     for (name, figures) in turns {
       if let figures { page.sample(Double(figures.longest) / 1e9, PrometheusLabels("loop", name)) }
     }

@@ -279,7 +279,7 @@ final class ClientConnections {
         && (session.sasl != nil || !session.connection.isEstablished)
     }
     for session in late.prefix(Self.mostClosedAtOnce) {
-      refused(session.connection.peer, "no handshake or login within \(Self.introductionLimit.milliseconds / 1000) s")
+      refused(session.connection.peer, "no handshake or authentication within \(Self.introductionLimit.milliseconds / 1000) s")
       session.drop()
     }
   }

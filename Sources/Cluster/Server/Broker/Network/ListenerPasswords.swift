@@ -83,7 +83,7 @@ struct ListenerPasswords: Equatable {
     guard let login = module?.login else {
       throw ConfigurationError(
         "\(listener.name): other nodes use this listener, so sasl.jaas.config for \(name) needs username=\"…\" "
-          + "password=\"…\", with which this node logs in to them")
+          + "password=\"…\", with which this node authenticates to them")
     }
     return .password(mechanism, user: login.user, login.password)
   }

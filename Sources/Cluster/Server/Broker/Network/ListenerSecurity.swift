@@ -92,7 +92,7 @@ package final class ListenerSecurity {
     guard let end = server?.expiresAt, end - now < 30 * day, now >= nextExpiryWarning else { return }
     nextExpiryWarning = end > now ? min(end, now + day) : now + day
     log.warn(
-      "the certificate or its authority \(end > now ? "expires soon" : "has expired"); replace its file",
+      "the certificate or its CA \(end > now ? "expires soon" : "has expired"); replace its file",
       "listener=\(listener.name) end=\(Timestamp.wholeSeconds(milliseconds: end))")
   }
 
@@ -143,7 +143,7 @@ package final class ListenerSecurity {
     let settings = tlsInUse.trusting(like: new)
     guard settings != tlsInUse else { return }
     try use(tls: settings)
-    log.info("authorities replaced", "listener=\(listener.name)")
+    log.info("CA certificates replaced", "listener=\(listener.name)")
   }
 
   private func use(passwords new: ListenerPasswords) throws {

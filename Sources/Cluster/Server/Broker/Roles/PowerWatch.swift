@@ -112,7 +112,7 @@ final class PowerWatch {
     let before = note
     if let first = harmed.subtracting(note.harmedTopics).min() {
       log.warn(
-        "acknowledged records may be lost: they were not synced, and no replica has kept its page cache",
+        "acknowledged records may be lost: they were not fsynced, and no replica has kept its page cache",
         "topics=\(harmed.count) first=\(first)")
     }
     if !harmed.isEmpty {
@@ -170,7 +170,7 @@ final class PowerWatch {
       "cut_at": .integer(Int(note.cutAt)), "harmed_topics": .array(note.harmedTopics.sorted().map { .string($0) }),
     ]
     do throws(FileError) { try files.replace(path, with: Array(json.text().utf8), durable: true) } catch {
-      log.warn("a power cut may go unreported", "reason=\"\(error)\"")
+      log.warn("a power failure may go unreported", "reason=\"\(error)\"")
     }
   }
 }

@@ -13,7 +13,7 @@ extension RestoreText {
     var lines: [String] = []
     for open in nodes where findings.hasRights && !open.hasAuthorizer {
       lines.append(
-        "warning: the backup has rights, but node \(open.nodeID) has no authorizer, so everybody may do everything "
+        "warning: the backup has ACLs, but node \(open.nodeID) has no authorizer, so everybody may do everything "
           + "there. " + (isUp ? "Give `up` the option --secure" : "Set authorizer.class.name before it starts"))
     }
     if let address = findings.copiedFrom {

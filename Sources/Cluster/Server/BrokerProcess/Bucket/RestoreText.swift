@@ -51,7 +51,7 @@ struct RestoreText {
       "These tiered topics are large, so their records were not read. `restore --check` finds damage in them:",
       findings.unreadTopics)
     lines += section(
-      "These folders have topics that are newer than the backup, or another history's. They stay, but are not restored:",
+      "These folders have topics that are newer than the backup, or another lineage's. They stay, but are not restored:",
       findings.unknownFolders)
     return lines
   }
@@ -105,7 +105,7 @@ struct RestoreText {
   private func describe(_ secret: MissingSecret) -> String {
     let owner = secret.broker.isEmpty ? "all brokers" : "broker \(secret.broker)"
     let subject =
-      secret.mirror.map { "the login of the mirror \($0), which copies nothing without it" }
+      secret.mirror.map { "the credentials of the mirror \($0), which replicates nothing without them" }
       ?? "\(secret.setting) of \(owner), which only Apache Kafka uses"
     return subject + (command(giving: secret).map { ": \($0)" } ?? "")
   }

@@ -207,7 +207,7 @@ final class IndexFile<Entry: IndexEntry> {
       let buffer = UnsafeMutableRawBufferPointer.allocate(byteCount: count * Entry.size, alignment: 8)
       defer { buffer.deallocate() }
       guard try file.read(at: index * Entry.size, into: buffer) == buffer.count else {
-        throw FileError(.inputOutput, operation: "read (index cut off)", path: path)
+        throw FileError(.inputOutput, operation: "read (index truncated)", path: path)
       }
       return (0..<count).map { Entry.decode(UnsafeRawBufferPointer(buffer), at: $0 * Entry.size) }
     }
