@@ -142,4 +142,4 @@ def test_withdrawn_passwords_go_away_and_a_refused_login_is_named(region, tmp_pa
     create(east, "copier", "second")
     west.down()
     west.up()
-    until(lambda: "cannot authenticate" in str(mirror_status(west, "east")["troubles"]), 30, "the status has the reason")
+    until(lambda: "cannot authenticate" in str(mirror_status(west, "east")["troubles"]), 30, "status has the reason")

@@ -229,7 +229,7 @@ class Programs:
         cause()
         self.site.relay.cut()
         until(lambda: all(re.search(reason, news(name)) for name in self.logs), 90, "all logs say why", every=0.3)
-        until(lambda: re.search(f"cannot authenticate.*({reason})", self.readiness()), 90, "the gateway says why", every=0.3)
+        until(lambda: re.search(f"cannot authenticate.*({reason})", self.readiness()), 90, "the reason", every=0.3)
         asking = ["status", "-b", self.site.open_servers, "--data-dir", self.folder]
         status = run(PROGRAM, *asking).text
         assert "cannot authenticate" in status, status

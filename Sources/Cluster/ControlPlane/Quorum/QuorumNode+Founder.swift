@@ -46,7 +46,7 @@ extension QuorumNode {
     else { return }
     log.warn(
       "founds no cluster, because its cluster has grown",
-      "next=\"it fetches the metadata from other voters. If there are none, see guides/repair.md. To begin a new cluster "
+      "next=\"it fetches metadata from other voters. If there are none, see guides/repair.md. To begin a new cluster "
         + "instead, stop it, empty log.dirs, and delete \(file.path)\"")
     raft.meetCluster(voters: otherVoters(among: note.voters), log: metadataLog)
   }
@@ -73,7 +73,7 @@ extension QuorumNode {
       waitForCluster([], next: "mount its disk; or stop it, empty log.dirs, and set cluster.id=\(clusterID.prefix(64))")
     } else if raft.isAboutToFound {
       guard hasLostAll || !others.isEmpty else { return true }
-      waitForCluster(others, next: "it fetches the metadata from other voters. If there are none, see guides/repair.md")
+      waitForCluster(others, next: "it fetches metadata from other voters. If there are none, see guides/repair.md")
     } else if !others.isEmpty, !hasStoredVoters {
       endIfConfirmed(by: others)
       return false

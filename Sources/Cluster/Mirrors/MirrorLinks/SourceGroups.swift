@@ -18,7 +18,7 @@ final class SourceGroups {
 
   var note: String? {
     method == .blind
-      ? "the groups of a broker that is down at the source could be missed, because the mirror's principal lacks Describe "
+      ? "the groups of an offline source broker could be missed, because the mirror's principal lacks Describe "
         + "on the topic \(InternalTopics.offsets)" : nil
   }
 

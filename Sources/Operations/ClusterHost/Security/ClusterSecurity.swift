@@ -53,7 +53,7 @@ public struct ClusterSecurity: Sendable {
     guard let offered = given.first, let own = try setting("sasl.mechanism", in: file),
       !offered.value.uppercased().contains(own.uppercased())
     else { return }
-    throw ClusterError(.environment, "the administrator in \(file) authenticates with \(own). Add it to \(offered.name)")
+    throw ClusterError(.environment, "the administrator in \(file) uses \(own). Add it to \(offered.name)")
   }
 
   func provideCertificate(of node: Int32, _ options: ClusterOptions, say: (String) -> Void) throws(ClusterError) {
