@@ -147,7 +147,7 @@ def test_status_names_a_hung_disk(disk: CuttableDisk, scratch: pathlib.Path) -> 
         cluster.create_topic("posts")
         ok("fsfreeze", "--freeze", disk.place)
         try:
-            assert "start 2" not in until(diagnosis, 60, "status names the disk", every=1)
+            assert "start " not in until(diagnosis, 60, "status names the disk", every=1)
         finally:
             ok("fsfreeze", "--unfreeze", disk.place)
         cluster.wait_until_healthy()

@@ -68,7 +68,7 @@ extension AlertRule {
     partitions(context, context.model.partitions.underMinISR) { count, total in
       .bad(
         nil, "\(count) of \(total) have fewer in-sync replicas than min.insync.replicas: acks=all writes are refused",
-        context.fullDiskAction ?? "start the missing brokers of their replica lists; do not lower min.insync.replicas before you know that the last "
+        context.diskAction ?? "start the missing brokers of their replica lists; do not lower min.insync.replicas before you know that the last "
           + "in-sync replica is safe: " + context.command("status"))
     }
   }
@@ -77,7 +77,7 @@ extension AlertRule {
     partitions(context, context.model.partitions.underReplicated) { count, total in
       .bad(
         nil, "\(count) of \(total) have replicas that are not in sync",
-        context.fullDiskAction ?? "start the missing broker; if all run, look for a slow disk or network at the one that lags: "
+        context.diskAction ?? "start the missing broker; if all run, look for a slow disk or network at the one that lags: "
           + context.command("status"))
     }
   }
@@ -92,7 +92,7 @@ extension AlertRule {
         nil,
         (model.tolerance.writesBlocked == true ? "writes are refused" : "the next broker that fails stops writes")
           + ": \(model.tolerance.reason)",
-        context.fullDiskAction ?? "start the missing broker first, and do not restart another one before that; if all run, add voters or replicas: "
+        context.diskAction ?? "start the missing broker first, and do not restart another one before that; if all run, add voters or replicas: "
           + context.command("status"))
     ]
   }

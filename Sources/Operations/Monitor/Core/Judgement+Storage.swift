@@ -61,6 +61,9 @@ extension AlertRule {
 }
 
 extension AlertRule.Context {
-  /// The action of alerts that follow from a full disk. Nil if no disk is full.
-  var fullDiskAction: String? { reason("disk-full").map { _ in "free disk space first; see DiskFull" } }
+  /// The action of alerts that follow from a full or hung disk. Nil if there is none.
+  var diskAction: String? {
+    if reason("disk-full") != nil { return "free disk space first; see DiskFull" }
+    return reason("disk-hung").map { _ in "fix the hung disk first; see BrokerDown" }
+  }
 }
