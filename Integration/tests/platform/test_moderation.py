@@ -256,3 +256,12 @@ def test_only_another_users_open_report_opens_a_private_account(gateway):
     assert texts_of(owner) == ["diary"]
     act("dismiss", judge, owner)
     assert texts_of(owner) == []
+
+
+def test_a_byte_order_mark_in_the_webhook_secret_is_reported(cluster, scratch, gateway):
+    secret = scratch / "marked-secret"
+    secret.write_text("saved by an editor\n", encoding="utf-8-sig")
+    check = ["--check-url", f"http://127.0.0.1:{free_port()}/", "--check-secret", secret]
+    marked = Gateway(cluster.bootstrap, scratch, *check)
+    assert marked.end() == 0
+    assert "begins with a byte order mark" in marked.log.read_text()

@@ -1,6 +1,7 @@
 """Saved posts through the gateway, also those that an earlier release has stored."""
 
 import json
+import time
 
 import confluent_kafka
 import pytest
@@ -66,3 +67,16 @@ def test_saves_of_an_earlier_gateway_get_their_bookmarks(gateway, cluster):
     until(lambda: "added earlier saves" in gateway.log.read_text(), 60, "the gateway has read the earlier saves")
     send(gateway, "mark_read", 20)
     assert sorted(saved(gateway, 20)) == ["kept", "shared"]
+
+
+def test_a_save_that_loses_to_an_unsave_is_refused_unless_it_is_a_retry(gateway):
+    post = send(gateway, "post", 8, text="recipe")["post_id"]
+    first, late = new_id(time.time() - 60), new_id(time.time() - 30)
+    send(gateway, "save", 21, post_id=post, id=first)
+    send(gateway, "unsave", 21, post_id=post)
+    refused = gateway.post({"id": late, "type": "save", "user_id": 21, "post_id": post}, status=409)
+    assert refused["error"]["code"] == "superseded"
+    send(gateway, "save", 21, post_id=post, id=first)
+    assert saved(gateway, 21) == []
+    send(gateway, "save", 21, post_id=post)
+    assert saved(gateway, 21) == ["recipe"]

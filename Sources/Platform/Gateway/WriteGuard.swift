@@ -43,8 +43,8 @@ struct WriteGuard: Sendable {
     }
 
     fileprivate func mayStop(_ event: Event) -> Bool {
-      // These need the stored stamps. Likes are too frequent for that; see `mayBeOutOfOrder`.
-      if event.isLastWriterWins, event.type != .like { return true }
+      // These need the stored stamps. Likes and saves are too frequent for that; see `mayBeOutOfOrder`.
+      if event.isLastWriterWins, event.type != .like, event.type != .bookmark { return true }
       if event.needsGoodStanding, keys.mayContain(.sanctioned(event.initiator)) { return true }
       if event.type == .comment, keys.mayContain(.blocked(event.user)) { return true }
       guard let post = Reaction(event, at: 0)?.post else { return false }
@@ -96,7 +96,7 @@ struct WriteGuard: Sendable {
   mutating func suspects(in batch: Batch) -> [Event] {
     var suspects: [Event] = []
     for entry in batch.entries {
-      guard case .success(let accepted) = entry.result, case let event = accepted.event else { continue }
+      guard case .success(let accepted) = entry.result, case let event = accepted.event.ordered else { continue }
       barriers.add(event)
       let isSuspect = WriteFacts.handle(in: event) != nil || batch.needsStoredFacts(event) || barriers.mayStop(event)
       if isSuspect || mayBeOutOfOrder(event, now: batch.timestamp), !event.isImported { suspects.append(event) }
@@ -104,10 +104,10 @@ struct WriteGuard: Sendable {
     return suspects
   }
 
-  /// A like that is on time can only lose to an `unlike` that is recent enough to be in memory.
+  /// A like or a save that is on time can only lose to an event that is recent enough to be in memory.
   private func mayBeOutOfOrder(_ event: Event, now: Int64) -> Bool {
     if event.gatewayArrival != nil { return true }
-    guard event.type == .like, let bond = Bond.of(event)?.bond else { return false }
+    guard event.type == .like || event.type == .bookmark, let bond = Bond.of(event)?.bond else { return false }
     let last = recentRegisters.versions[.bond(bond)] ?? olderRegisters.versions[.bond(bond)]
     return event.isLate(arrival: now) || last?.stamp ?? .min > event.stamp(arrival: now)
   }
@@ -132,17 +132,27 @@ struct WriteGuard: Sendable {
         let isSuspect = ids.contains(event.id)
         if isSuspect, let objection = facts.objection(to: event) { throw Refusal(objection) }
         if let refusal = facts.handles.refusal(of: event, from: batch.caller, now: now) { throw refusal }
-        switch facts.placement(of: event, now: now) {
+        switch facts.placement(of: event.ordered, now: now) {
         case .unchanged: break
         case .superseded: throw Refusal.superseded(now: now)
+        case .stamped where event.type == .save: break
         case .stamped(let stamp): event = try batch.assign(.gatewayStamp, stamp, to: number)
         }
         facts.learn(event, arrival: now)
-        facts.registers.learn(event, arrival: now)
+        facts.registers.learn(event.ordered, arrival: now)
         facts.handles.learn(event, arrival: now)
       } catch {
         batch.refuse(number, with: error)
       }
     }
+  }
+}
+
+extension Event {
+  /// The event that is ordered against earlier ones. A `save` takes effect through its bookmark.
+  fileprivate var ordered: Event {
+    guard var bookmark = lastingCopy else { return self }
+    bookmark.isImported = isImported
+    return bookmark
   }
 }

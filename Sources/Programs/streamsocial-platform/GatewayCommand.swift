@@ -82,6 +82,11 @@ enum GatewayCommand {
       let file = arguments[TextOptions.secret]
       let renewed = try SecretFile.follow(TextOptions.secret, arguments, service: "gateway") { bytes in
         guard let last = bytes.lastIndex(where: { $0 > 0x20 }) else { throw SecretError("\(file) is empty") }
+        // The mark stays, because a webhook that reads the same file has it in its key, too.
+        if [[0xef, 0xbb, 0xbf], [0xff, 0xfe], [0xfe, 0xff]].contains(where: { (mark: [UInt8]) in bytes.starts(with: mark) }) {
+          let advice = "If your webhook rejects the signatures, save the file as UTF-8 without it"
+          ServiceLog.say("gateway", "\(file) begins with a byte order mark, which is part of the key. \(advice)")
+        }
         return Array(bytes[...last])
       }
       secret = { renewed.value }
