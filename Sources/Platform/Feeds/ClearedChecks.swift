@@ -1,3 +1,4 @@
+import Sinks
 import Social
 import Synchronization
 import Visibility
@@ -5,6 +6,8 @@ import Visibility
 /// Remembers for up to two seconds which checks about third parties found nothing. Gateways refuse nearly all reactions
 /// across blocks and second claims to handles, few replies are hidden, and looking for these on every page would cost as
 /// much as the page. The viewer's own blocks and mutes, deletions and sanctions never depend on it.
+///
+/// It also holds the caches of expensive counts.
 public final class ClearedChecks: Sendable {
   enum Check: Hashable, Sendable {
     case reaction(Reaction)
@@ -21,6 +24,16 @@ public final class ClearedChecks: Sendable {
   public struct Access: Sendable {
     fileprivate let checks: ClearedChecks
     fileprivate let repeatsChecks: Bool
+    fileprivate let now: Int64
+
+    var corrections: CountCache<PostID, Feed.Correction>.Access { access(checks.corrections) }
+    var profiles: CountCache<ProfileCounts.Key, ProfileCounts>.Access { access(checks.profiles) }
+    /// The number of people that a notification leaves out.
+    var hiddenPeople: CountCache<InboxView.Group, Int64>.Access { access(checks.hiddenPeople) }
+
+    private func access<Key, Value>(_ cache: CountCache<Key, Value>) -> CountCache<Key, Value>.Access {
+      .init(cache: cache, now: now, bypassesCache: repeatsChecks)
+    }
 
     /// The items that need their check.
     func open<Item>(_ items: [Item], _ check: (Item) -> Check) -> [Item] {
@@ -43,14 +56,21 @@ public final class ClearedChecks: Sendable {
   }
 
   fileprivate let state = Mutex(State())
+  private let corrections = CountCache<PostID, Feed.Correction>()
+  private let profiles = CountCache<ProfileCounts.Key, ProfileCounts>()
+  private let hiddenPeople = CountCache<InboxView.Group, Int64>()
 
   public init() {}
 
   /// `nanoseconds` is a monotonic clock. An answer that must include a certain event `repeatsChecks`.
   public func access(at nanoseconds: Int64, repeatsChecks: Bool) -> Access {
     state.withLock { state in
-      if nanoseconds >= state.until { state = State(until: nanoseconds + 2_000_000_000) }
+      guard nanoseconds >= state.until else { return }
+      state = State(until: nanoseconds + 2_000_000_000)
+      corrections.evictExpired(at: nanoseconds)
+      profiles.evictExpired(at: nanoseconds)
+      hiddenPeople.evictExpired(at: nanoseconds)
     }
-    return Access(checks: self, repeatsChecks: repeatsChecks)
+    return Access(checks: self, repeatsChecks: repeatsChecks, now: nanoseconds)
   }
 }

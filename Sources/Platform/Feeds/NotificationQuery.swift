@@ -159,8 +159,10 @@ struct Inbox {
       var groups = Array(try rows.groups(of: user, in: first..<end))
       // Without its hidden people, a group can only be older.
       if viewer.estranged.isEmpty {
-        let barred = try barredReactions(in: groups.filter { $0.value.newest >= before })
-        groups.removeAll { $0.value.newest >= before && barred.ids[$0.key.about] == nil && !hasRequests($0.key) }
+        let newer = groups.filter { $0.value.newest >= before && !hasCostlyComments($0.key, $0.value) }
+        let barred = try barredReactions(in: newer)
+        let shown = Set(newer.map(\.key).filter { barred.ids[$0.about] == nil && !hasRequests($0) })
+        groups.removeAll { shown.contains($0.key) }
       }
       var rest = groups.sorted { $0.value.newest > $1.value.newest }[...]
       while let next = rest.first, found.count < count || found[count - 1].notice.newest < next.value.newest {
@@ -177,7 +179,10 @@ struct Inbox {
   private func notices(_ groups: [(key: Group, value: Sum)]) throws(DatabaseError) -> [Notice] {
     var open = groups.filter { !hasRequests($0.key) }
     var depth = 4
-    var barred = try barredReactions(in: groups)
+    let costly = Set(groups.filter { hasCostlyComments($0.key, $0.value) }.map(\.key))
+    var barred = try barredReactions(in: groups, skippingCommentsOf: costly)
+    var cachedHidden: [Group: Int64] = [:]
+    for entry in open { cachedHidden[entry.key] = feed.cleared?.hiddenPeople.value(for: entry.key) }
     func heeds(_ told: InboxView.Told, _ group: Group) -> Bool {
       viewer.heeds(told.reaction) && (barred.isEmpty || !barred.contains(told, in: group))
     }
@@ -188,6 +193,7 @@ struct Inbox {
       let lists = try rows.newest(in: keys, count: depth).map { Array($0.sorted { $0.id > $1.id }.prefix(depth)) }
       let candidates = zip(lists, try lateReactions(in: keys)).map { $0 + $1 }
       if depth > Self.checkedShares { try barPrivateShares(in: keys, lists, &barred) }
+      try barComments(among: zip(keys, candidates).filter { costly.contains($0.0) }.flatMap { $0.1 }, &barred)
       let unreadIDs = try unread(in: keys, candidates)
       var large: [(group: Group, notice: Notice)] = []
       var deeper: [(key: Group, value: Sum)] = []
@@ -199,7 +205,8 @@ struct Inbox {
         let people = heeded.filter { met.insert($0.reaction.user).inserted }
         for told in list where viewer.hides(told.reaction.user) { met.insert(told.reaction.user) }
         let isWhole = list.count < depth || met.count == Int(sum.people)
-        let isLarge = people.count >= 3 && Int(sum.people) > 2 * viewer.estranged.count
+        let isCheaperToSubtract = cachedHidden[group] != nil || Int(sum.people) > 2 * viewer.estranged.count
+        let isLarge = people.count >= 3 && isCheaperToSubtract
         let isUnread = candidates[place].contains { unreadIDs.contains($0.id) && heeds($0, group) }
         // Reactions from fast clocks stand before those that came later.
         let mayHideUnread = !isUnread && list.count == depth && list.allSatisfy { $0.id.milliseconds > mark.time }
@@ -212,19 +219,59 @@ struct Inbox {
           kind: group.kind, post: group.post, people: isWhole ? Int64(people.count) : sum.people,
           names: people.prefix(3).map { $0.reaction.user }, newest: last.id)
         notice.isUnread = isUnread
-        if isWhole { notices.append(notice) } else { large.append((group, notice)) }
+        if isWhole {
+          feed.cleared?.hiddenPeople.store(max(0, sum.people - notice.people), for: group, work: list.count)
+          notices.append(notice)
+        } else if let hidden = cachedHidden[group] {
+          notice.people = max(Int64(people.count), sum.people - hidden)
+          notices.append(notice)
+        } else {
+          large.append((group, notice))
+        }
       }
-      // A small group was read whole. In a large one, each hidden person is looked up.
-      let suspects = viewer.estranged.union(large.flatMap { barred.ids[$0.group.about] ?? [] }.map(\.author))
-      for (place, doubtful) in try rows.reactions(in: large.map(\.group), by: suspects).enumerated() {
-        let heeded = doubtful.filter { heeds($0, large[place].group) }
-        large[place].notice.people -= Int64(Set(doubtful.map(\.reaction.user)).subtracting(heeded.map(\.reaction.user)).count)
-      }
-      notices += large.map(\.notice)
+      notices += try subtractingHiddenPeople(from: large, costly: costly, barred)
       open = deeper
       depth *= 8
     }
     return notices
+  }
+
+  /// A small group is read whole. In these large ones, each hidden person is looked up.
+  private func subtractingHiddenPeople(
+    from large: [(group: Group, notice: Notice)], costly: Set<Group>, _ known: BarredReactions
+  ) throws(DatabaseError) -> [Notice] {
+    if large.isEmpty { return [] }
+    let groups = large.map(\.group)
+    let posts = Array(Set(costly.intersection(groups).compactMap(\.post)))
+    let found = try feed.barredReactions(to: posts, inThreads: posts)
+    var barred = known
+    for (post, some) in found { barred.ids[.post(post), default: []].formUnion(some.comments) }
+    let suspects = viewer.estranged.union(groups.flatMap { barred.ids[$0.about] ?? [] }.map(\.author))
+    var notices = large.map(\.notice)
+    for (place, doubtful) in try rows.reactions(in: groups, by: suspects).enumerated() {
+      let group = groups[place]
+      let heeded = doubtful.filter { viewer.heeds($0.reaction) && !barred.contains($0, in: group) }
+      let hidden = Set(doubtful.map(\.reaction.user)).subtracting(heeded.map(\.reaction.user)).count
+      notices[place].people -= Int64(hidden)
+      let checked: Int = group.post.flatMap { found[$0]?.work } ?? 0
+      feed.cleared?.hiddenPeople.store(Int64(hidden), for: group, work: max(suspects.count, checked))
+    }
+    return notices
+  }
+
+  /// Whether it is cheaper to check the comments that a notification may name than to find all barred ones.
+  private func hasCostlyComments(_ group: Group, _ sum: Sum) -> Bool {
+    group.kind == .comment && max(Int(sum.people), viewer.estranged.count) >= CountLifetime.minimumWork
+  }
+
+  /// Adds those of these comments that count for nobody. It uses no cache, because it decides who is named.
+  private func barComments(among told: [InboxView.Told], _ barred: inout BarredReactions) throws(DatabaseError) {
+    if told.isEmpty { return }
+    let comments = Array(try view.stored(told.map { PostID(author: $0.reaction.user, id: $0.id) }).values)
+    let around = try view.relations(for: [], deletionsOf: [], comments: comments)
+    for comment in comments where !around.admits(comment) {
+      if let post = comment.about { barred.ids[.post(post), default: []].insert(comment.post) }
+    }
   }
 
   private func hasRequests(_ group: Group) -> Bool { group.kind == .follow && viewer.isLocked }
@@ -255,10 +302,13 @@ struct Inbox {
   }
 
   /// The reactions that count for nobody, as far as the viewer's own blocks do not tell.
-  func barredReactions(in groups: [(key: Group, value: Sum)]) throws(DatabaseError) -> BarredReactions {
+  func barredReactions(in groups: [(key: Group, value: Sum)], skippingCommentsOf skipped: Set<Group> = [])
+    throws(DatabaseError) -> BarredReactions
+  {
     if flaw("what moderation hides still notifies") { return BarredReactions() }
     var ids = try view.withheld(from: groups.map(\.key.about))
-    let commented = groups.filter { $0.key.kind == .comment }.compactMap { group, sum in group.post.map { ($0, sum.newest) } }
+    let checked = groups.filter { $0.key.kind == .comment && !skipped.contains($0.key) }
+    let commented = checked.compactMap { group, sum in group.post.map { ($0, sum.newest) } }
     let open = feed.cleared?.open(commented) { .comments($0.0, $0.1) } ?? commented
     let posts = Array(Set(open.map(\.0)))
     let found = try feed.barredReactions(to: posts, inThreads: posts)

@@ -20,6 +20,21 @@ public struct Profile: Sendable, Equatable {
   public var isRequested = false
 }
 
+/// The counts of a profile that no table stores.
+struct ProfileCounts: Sendable {
+  struct Key: Hashable, Sendable {
+    var user: UserID
+    var isLocked: Bool
+  }
+
+  var posts: Int64
+  var following: Int64
+  /// For a private account.
+  var acceptedFollowers: Int64?
+  /// For a public account, the stored follows that are not in force.
+  var barredFollowers: Int64 = 0
+}
+
 extension FeedReader {
   /// Nil if the user has deleted the account, is suspended or has blocked the viewer. Users need not register, so all
   /// others exist.
@@ -153,12 +168,13 @@ extension Feed {
   fileprivate func fans(of target: Bond.Target, limit: Int, before: EventID?) throws(DatabaseError) -> Page<
     UserID, EventID
   > {
-    let blocks = try target.post == nil ? view.followBarriers(around: target.user) : view.blocks(around: [target.user])
     let list = Merge<Fan>(count: limit + 5) { _, last, count throws(DatabaseError) in
       try view.fans(of: target, before: last?.id ?? before ?? .afterAll, count: count)
     }
-    return try .filled(to: limit, from: list, position: \.id) { fans in
-      fans.map { fan in
+    return try .filled(to: limit, from: list, position: \.id) { fans throws(DatabaseError) in
+      let reactions = fans.map(\.reaction)
+      let blocks = try target.post == nil ? view.ties(for: reactions) : view.relations(for: reactions, deletionsOf: [])
+      return fans.map { fan -> UserID? in
         let counts = target.post == nil ? blocks.isInForce(follow: fan.reaction) : blocks.counts(fan.reaction)
         return counts && viewer.lists(fan.reaction.user, isSuspended: fan.isSuspended) ? fan.reaction.user : nil
       }
@@ -172,22 +188,39 @@ extension Feed {
       return nil
     }
     var profile = Profile(person: person, posts: 0, followers: 0, following: 0, isSuspended: absence != nil)
-    let follows = try view.bonds(of: [user], .follow)
-    let locked = try view.locked(among: follows.map(\.recipient) + [user])
-    try addViewersBonds(to: &profile, isLocked: locked.contains(user))
+    let isLocked = try view.locked(among: [user]).contains(user)
+    try addViewersBonds(to: &profile, isLocked: isLocked)
     guard access == .whole else { return profile }
-    let blocks = try view.followBarriers(around: user)
-    let counts = try view.counts(of: user)
-    let followed = try granted(follows.filter { blocks.isInForce(follow: $0) }, locked: locked)
-    profile.isLocked = locked.contains(user)
+    let stored = try view.followerCounts(of: [user])[0]
+    let counts = try profileCounts(of: user, isLocked: isLocked, storedFollowers: stored)
+    profile.isLocked = isLocked
     profile.posts = counts.posts
-    profile.following = try Int64(followed.count - view.absences(among: followed.map(\.recipient)).count)
-    if profile.isLocked {
-      profile.followers = try acceptedCount(of: user)
-    } else {
-      profile.followers = try counts.followers - Int64(barredFollowers(of: user, blocks).count)
-    }
+    profile.following = counts.following
+    profile.followers = counts.acceptedFollowers ?? max(0, stored - counts.barredFollowers)
     return profile
+  }
+
+  private func profileCounts(of user: UserID, isLocked: Bool, storedFollowers: Int64) throws(DatabaseError)
+    -> ProfileCounts
+  {
+    let key = ProfileCounts.Key(user: user, isLocked: isLocked)
+    if let cached = cleared?.profiles.value(for: key) { return cached }
+    let follows = try view.bonds(of: [user], .follow)
+    let blocks = try view.followBarriers(around: user)
+    let locked = try view.locked(among: follows.map(\.recipient))
+    let followed = try granted(follows.filter { blocks.isInForce(follow: $0) }, locked: locked)
+    let absent = try view.absences(among: followed.map(\.recipient))
+    var counts = ProfileCounts(posts: try view.postCount(of: user), following: Int64(followed.count - absent.count))
+    // These rows cost much less than a block, which also keeps the counts of ordinary users exact.
+    var rows: Int = follows.count + Int(counts.posts)
+    if isLocked {
+      counts.acceptedFollowers = try acceptedCount(of: user)
+      rows += Int(storedFollowers)
+    } else {
+      counts.barredFollowers = try Int64(barredFollowers(of: user, blocks).count)
+    }
+    cleared?.profiles.store(counts, for: key, work: blocks.bonds.count + rows / 8)
+    return counts
   }
 
   private func addViewersBonds(to profile: inout Profile, isLocked: Bool) throws(DatabaseError) {

@@ -9,7 +9,7 @@ public typealias SearchPage = Page<VisiblePost, SearchPosition>
 
 extension FeedReader {
   /// Posts and comments with all words of a text. Without words it finds all posts, and no comments. `limit` is at
-  /// most 200.
+  /// most 200. If the budget runs out, the page is short or empty, and has a `next`.
   public func search(_ text: String, as viewer: UserID? = nil, limit: Int, before: SearchPosition? = nil)
     throws(DatabaseError) -> SearchPage
   {
@@ -27,29 +27,34 @@ extension Feed {
   fileprivate func page(of matches: SearchView, with letters: OwnLetters, limit: Int, before: SearchPosition?)
     throws(DatabaseError) -> SearchPage
   {
+    var cursor: SearchPosition?
     let list = Merge<SearchHit>(count: limit + 5) { _, last, count throws(DatabaseError) in
-      try matches.hits(before: last?.position ?? before, count: count)
+      let found = try matches.hits(before: last?.position ?? before, count: count)
+      cursor = found.cursor
+      return found.hits
     }
-    let page = try SearchPage.filled(to: limit, from: list, position: \.position) { hits throws(DatabaseError) in
-      try show(zip(hits, facts(of: hits, matches)).map { letters.areIn($0.post.text) ? $1 : nil })
+    var page = try SearchPage.filled(to: limit, from: list, position: \.position) { hits throws(DatabaseError) in
+      try show(zip(hits, facts(of: hits, matches)).map { letters.areIn($0.post?.text ?? "") ? $1 : nil })
     }
+    if page.next == nil { page.next = cursor }
     return try counted(page)
   }
 
   /// If the timeline has passed a post and does not have it, the post was deleted. If it has not reached the post yet,
   /// the index has the text, but only for accounts that were never private: the timeline may lack a removal, too.
   private func facts(of hits: [SearchHit], _ matches: SearchView) throws(DatabaseError) -> [PostFacts?] {
-    let (posts, progress) = try view.storedWithProgress(hits.map(\.post.post))
+    let ids: [PostID] = hits.compactMap { $0.post?.post }
+    let (posts, progress) = try view.storedWithProgress(ids)
     let absences = try view.absences(among: Array(progress.keys))
-    var everLocked = try matches.everLocked(among: hits.map(\.post.post).filter { posts[$0] == nil }.map(\.author))
+    var everLocked = try matches.everLocked(among: ids.filter { posts[$0] == nil }.map(\.author))
     // An index of release 0.4 has skipped the locks.
     everLocked.formUnion(try view.locked(among: Array(progress.keys)))
     if flaw("a search is ahead of a lock") { everLocked = [] }
     return hits.map { hit -> PostFacts? in
-      if let post = posts[hit.post.post] { return post }
-      if absences[hit.post.post.author] != nil || everLocked.contains(hit.post.post.author) { return nil }
-      let reached = progress[hit.post.post.author]?.next ?? 0
-      var post = hit.post
+      guard var post = hit.post else { return nil }
+      if let stored = posts[post.post] { return stored }
+      if absences[post.post.author] != nil || everLocked.contains(post.post.author) { return nil }
+      let reached = progress[post.post.author]?.next ?? 0
       post.isAuthorLocked = false
       return hit.position.offset < reached ? nil : post
     }

@@ -20,10 +20,14 @@ struct PostgresSearch: SearchTables {
     CREATE INDEX doc_time ON doc(time, offset, partition);
     CREATE INDEX doc_words ON doc USING gin (words) WITH (fastupdate = off);
     CREATE TABLE slice(number int PRIMARY KEY, docs bigint NOT NULL, oldest bigint NOT NULL, newest bigint NOT NULL);
+    \(sliceIndex)
     """
+  static let sliceIndex = "CREATE INDEX slice_newest ON slice(newest, oldest);"
 
   /// The number of posts in a slice.
   private static let sliceCount = 20_000
+  /// The budget of a search: how many slices it reads that are wholly older than its position.
+  private static let maximumSlices = 128
   /// Frequent words are found sooner by reading so many posts than by the index.
   private static let recentCount: Int64 = 1000
 
@@ -119,6 +123,29 @@ struct PostgresSearch: SearchTables {
     let position = "offset, partition) < ($1::bigint, $2::bigint, $3::bigint)"
     let order = "DESC, offset DESC, partition DESC"
     let matches = "($4::bigint = 1 OR about IS NULL) AND ' ' || terms || ' ' LIKE ALL ($6::text[])"
+    if let author = search.author {
+      // The primary key has an author's posts in the order of their times, however many slices lie between them.
+      var user: [UInt8] = []
+      author.withStoredBytes { user = Array($0) }
+      let own = "FROM doc WHERE user = $7::bytea AND id >= $8::uuid AND id < $9::uuid"
+      let filter = "(time, \(position) AND \(matches)"
+      let end = firstID(at: before.time < SearchPosition.latestTime ? before.time + 1 : 0xffff_ffff_ffff)
+      let newest = try read(
+        """
+        SELECT \(columns) FROM (SELECT \(columns), terms \(own) ORDER BY id DESC LIMIT \(recentCount)) AS own
+        WHERE \(filter) ORDER BY id DESC LIMIT $5::bigint
+        """, user, firstID(at: 0), end)
+      if newest.count == count, let last = newest.last {
+        // Within the last millisecond, offsets decide instead of ids.
+        return try read(
+          """
+          SELECT \(columns) FROM (SELECT \(columns), terms \(own) OFFSET 0) AS own
+          WHERE \(filter) ORDER BY time \(order) LIMIT $5::bigint
+          """, user, firstID(at: last.position.time), end)
+      }
+      let older = "SELECT 1 FROM doc WHERE user = $1::bytea AND id < $2::uuid OFFSET \(recentCount) LIMIT 1"
+      if try connection.run(PostgresSQL.dialect(older, schema: schema), user, end).count == 0 { return newest }
+    }
     var hits = try read(
       """
       SELECT \(columns) FROM (SELECT * FROM doc WHERE (time, \(position) ORDER BY time \(order) LIMIT $7::bigint) AS recent
@@ -127,10 +154,8 @@ struct PostgresSearch: SearchTables {
     if hits.count == count || search.phrases.isEmpty { return hits }
 
     hits = []
-    var slices = try connection.run(
-      "SELECT number, newest FROM \(schema).slice WHERE oldest <= $1::bigint ORDER BY newest DESC",
-      before.time.parameter
-    ).all { (number: $0.integer(0), newest: $0.integer(1)) }[...]
+    let (chosen, cursor) = try Self.slices(before: before, in: schema, connection)
+    var slices = chosen[...]
     var step = 2
     while let next = slices.first, hits.count < count || hits[count - 1].position.time <= next.newest {
       // `+ 0` keeps the planner from the index of times.
@@ -144,7 +169,32 @@ struct PostgresSearch: SearchTables {
       slices = slices.dropFirst(step)
       step = min(2 * step, 64)
     }
+    if let cursor { hits.append(SearchHit(budgetEndingAt: cursor)) }
     return hits
+  }
+
+  /// The slices within the budget, the newest first, and a position above all posts of the others. Slices that span
+  /// `before` do not count toward the budget, so the cursor always advances.
+  private static func slices(before: SearchPosition, in schema: String, _ connection: PostgresConnection)
+    throws(DatabaseError) -> (slices: [(number: Int64, newest: Int64)], cursor: SearchPosition?)
+  {
+    let sql = """
+      SELECT number, newest FROM \(schema).slice WHERE newest >= $1::bigint AND oldest <= $1::bigint
+      UNION ALL (
+        SELECT number, newest FROM \(schema).slice WHERE newest < $1::bigint
+        ORDER BY newest DESC LIMIT \(maximumSlices + 1))
+      ORDER BY newest DESC
+      """
+    var found = try connection.run(sql, before.time.parameter).all { (number: $0.integer(0), newest: $0.integer(1)) }
+    guard found.count(where: { $0.newest < before.time }) > maximumSlices else { return (found, nil) }
+    let unread = found.removeLast()
+    return (found, SearchPosition(time: unread.newest, offset: .max, partition: 0))
+  }
+
+  /// The smallest UUID of a millisecond, as a parameter.
+  private static func firstID(at milliseconds: Int64) -> [UInt8] {
+    let high: Int64 = milliseconds << 16
+    return high.parameter + Int64(0).parameter
   }
 
   /// The search in GIN's syntax. Terms have no quotes or backslashes.

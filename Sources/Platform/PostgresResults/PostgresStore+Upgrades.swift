@@ -5,8 +5,13 @@ import Social
 
 /// What lets results pass from one release to the next.
 extension PostgresStore {
-  /// Adds the tables that a timeline of an earlier release lacks.
+  /// Adds the tables and indexes that the results of an earlier release lack.
   func addTables(to generation: PostgresGeneration) throws(DatabaseError) {
+    if generation.sink == .searchIndex {
+      try upgrade(generation, unlessItHas: "slice_newest") { server throws(DatabaseError) in
+        try server.define(PostgresSearch.sliceIndex)
+      }
+    }
     guard generation.sink == .timeline else { return }
     try upgrade(generation, unlessItHas: "barrier", Self.addBarriers)
     try upgrade(generation, unlessItHas: LookTable.marker, Self.addLooks)
@@ -23,7 +28,7 @@ extension PostgresStore {
     _ body: (PostgresConnection) throws(DatabaseError) -> Void
   ) throws(DatabaseError) {
     func isNeeded(_ server: PostgresConnection) throws(DatabaseError) -> Bool {
-      let names = ["bond", table].map { "\(generation.schema).\($0)".parameter }
+      let names = ["gone", table].map { "\(generation.schema).\($0)".parameter }
       let sql = "SELECT 1 WHERE to_regclass($1::text) IS NOT NULL AND to_regclass($2::text) IS NULL"
       return try server.run(sql, names[0], names[1]).count == 1
     }

@@ -27,6 +27,7 @@ final class ResultFile {
       try Migration.run(on: Connection(path: connection.path, .write), folder.sink, partition, folder)
     }
     try Migration.addTables(connection)
+    if folder.sink == .searchIndex { try connection.execute(FileSearch.vocabulary) }
     partitions = Int32(clamping: cursor.partitions)
     try connection.execute("PRAGMA cache_size = -\(Self.cacheKilobytes(partitions))")
   }

@@ -29,7 +29,7 @@ final class SearchFile: SearchTables {
     END;
     """
 
-  fileprivate static let placeBits: Int64 = 20
+  static let placeBits: Int64 = 20
 
   private let connection: Connection
   private let findLast: Statement
@@ -128,32 +128,4 @@ final class SearchFile: SearchTables {
   }
 
   func discard() { held.removeAll(keepingCapacity: true) }
-}
-
-extension FileRows {
-  func hits(_ search: Search, before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit] {
-    let match = search.phrases.map { "\"\($0.terms)\"" + ($0.isOpen ? " *" : "") }.joined(separator: " ")
-    let (before, bits) = (before ?? .first, SearchFile.placeBits)
-    let (source, place) =
-      match.isEmpty
-      ? ("doc_row WHERE", "place")
-      : ("search CROSS JOIN doc_row ON place = search.rowid WHERE search MATCH ?7 AND", "search.rowid")
-    var hits: [SearchHit] = []
-    for file in files {
-      // Within a millisecond, places have the order of the offsets.
-      let rows = try file.statement(
-        """
-        SELECT place >> \(bits), offset, user, id, about, text FROM \(source) \(place) < (?1 + 1) << \(bits)
-          AND (place >> \(bits), offset, ?4) < (?1, ?2, ?3) AND (?5 OR about IS NULL) ORDER BY \(place) DESC LIMIT ?6
-        """)
-      let partition = Int64(file.partition.partition)
-      let numbers = [
-        before.time, before.offset, before.partition, partition, search.findsComments ? 1 : 0, Int64(count),
-      ]
-      for (index, number) in numbers.enumerated() { rows.bind(Int32(index) + 1, number) }
-      if !match.isEmpty { rows.bind(7, match) }
-      hits += try rows.all { SearchHit($0, partition: partition) }
-    }
-    return hits
-  }
 }

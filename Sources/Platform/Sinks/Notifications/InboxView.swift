@@ -56,7 +56,7 @@ public struct Notice: Sendable, Equatable {
 /// Typed look-ups in the tables of the notifications. They return facts, and hide nothing.
 package struct InboxView {
   /// Reactions of one kind to one thing in one half day.
-  package struct Group: Hashable {
+  package struct Group: Hashable, Sendable {
     package var slot: Int64
     var storedKind: NotificationTables.Kind
     package var about: Bond.Target

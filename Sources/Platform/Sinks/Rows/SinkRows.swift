@@ -26,7 +26,7 @@ package protocol SinkRows {
   func progress(around users: Set<UserID>) throws(DatabaseError) -> [UserID: SocialReader.Progress]
   /// For each action of a user, the digest of the first event with its id in its partition. Nil if none is stored.
   func firstDigests(forIDsOf events: [Event]) throws(DatabaseError) -> [EventDigest?]
-  /// The first matches in the search index below a position, the newest first.
+  /// The first matches in the search index below a position, and a marker wherever a budget ran out.
   func hits(_ search: Search, before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit]
 }
 

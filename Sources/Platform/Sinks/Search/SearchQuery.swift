@@ -10,7 +10,7 @@ public struct SearchPosition: Sendable, Hashable, Comparable, CustomStringConver
 
   package static let first = SearchPosition(time: latestTime, offset: .max, partition: .max)
   /// Later times count as this one, which is in the year 2109.
-  static let latestTime: Int64 = 1 << 42
+  package static let latestTime: Int64 = 1 << 42
 
   package init(time: Int64, offset: Int64, partition: Int64) { (self.time, self.offset, self.partition) = (time, offset, partition) }
 
@@ -40,11 +40,16 @@ package struct Search {
   /// A post must have all of them.
   package var phrases: [SearchExpression.Phrase]
   package var findsComments: Bool
+  /// The author that one of the phrases requires.
+  package var author: UserID?
 }
 
 package struct SearchHit: Comparable {
   package var position: SearchPosition
-  package var post: PostFacts
+  /// Nil for the marker of an exhausted budget: matches below its position may be missing.
+  package var post: PostFacts?
+
+  package init(budgetEndingAt position: SearchPosition) { self.position = position }
 
   /// The row has the time, offset, user, id, `about` and text.
   package init?(_ row: some ResultRow, partition: Int64) {
@@ -61,8 +66,14 @@ package struct SearchView {
   let rows: any SinkRows
   let search: Search
 
-  package func hits(before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit] {
-    try rows.hits(search, before: before, count: count)
+  /// The next matches, without gaps. If the budget ran out before `count` were found, `cursor` says where to continue.
+  package func hits(before: SearchPosition?, count: Int) throws(DatabaseError)
+    -> (hits: [SearchHit], cursor: SearchPosition?)
+  {
+    let found = try rows.hits(search, before: before, count: count)
+    guard let end = found.filter({ $0.post == nil }).max()?.position else { return (found, nil) }
+    let hits = found.filter { $0.post != nil && $0.position >= end }
+    return (hits, hits.count < count ? end : nil)
   }
 
   /// Those who have ever locked their accounts, as far as the index has read. Deleted accounts count, too.
@@ -84,6 +95,7 @@ extension SocialReader {
       let owner = author.hasPrefix("@") ? try user(withHandle: String(author.dropFirst())) : nil
       guard let user = owner ?? UserID(author) else { return nil }
       search.phrases.append(.init(terms: SearchDocument.term(ofAuthor: user)))
+      search.author = user
     }
     return try store.read(.searchIndex) { rows throws(DatabaseError) in
       try body(SearchView(rows: rows, search: search))

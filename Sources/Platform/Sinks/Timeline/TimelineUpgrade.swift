@@ -5,6 +5,7 @@ package struct TimelineUpgrade: Sendable {
     TimelineUpgrade(tables: [AudienceTables.limits], indexes: AudienceTables.indexes),
     TimelineUpgrade(tables: [], indexes: TimelineView.recentIndexes, firstIndex: "post_recent"),
     TimelineUpgrade(tables: [], indexes: TimelineView.bookmarkIndex, firstIndex: "bond_bookmark"),
+    TimelineUpgrade(tables: [], indexes: TimelineView.reactorIndex, firstIndex: "post_reactor"),
     TimelineUpgrade(
       tables: ArrivalTables.all, indexes: ArrivalTables.indexes,
       backfill: LockHistory.backfill + "CREATE TABLE IF NOT EXISTS inherited(n int PRIMARY KEY);"),

@@ -34,20 +34,14 @@ extension TimelineView {
     return claims
   }
 
-  /// The numbers of a user's posts, and of all stored follows of the user, without those that sanctions hide.
-  package func counts(of user: UserID) throws(DatabaseError) -> (posts: Int64, followers: Int64) {
-    var posts = Int64(0)
-    var followers = Int64(0)
+  /// The number of a user's posts, without those that were taken down.
+  package func postCount(of user: UserID) throws(DatabaseError) -> Int64 {
     let written = """
       SELECT count(*) FROM post INDEXED BY post_shown WHERE user = ?1 AND kind <> \(post: .comment) AND kind = \(post: .post)
       UNION ALL SELECT -count(*) FROM sanction s WHERE user = ?1 AND kind = \(target: .post) AND holds = 1
         AND EXISTS (SELECT 1 FROM post p WHERE p.user = ?1 AND p.id = s.id AND p.kind = \(post: .post))
       """
-    try rows.run([
-      LookUp(written, [[user]], isOwn: true) { posts += $1.integer(0) },
-      LookUp(Self.countsQuery, [[user]], isOwn: false) { followers += $1.integer(1) },
-    ])
-    return (posts, followers)
+    return try rows.own(written, user) { $0.integer(0) }.reduce(0, +)
   }
 
   /// With the follows across blocks.

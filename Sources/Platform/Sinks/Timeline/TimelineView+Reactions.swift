@@ -15,6 +15,10 @@ package struct Tally: Sendable {
 }
 
 extension TimelineView {
+  /// `+ 0` keeps the planners from using the index for queries that do not repeat this condition.
+  private static let isReaction = "kind + 0 <> \(post: .post)"
+  static let reactorIndex = "CREATE INDEX post_reactor ON post(user, about) WHERE \(isReaction);"
+
   private static let likeQuery = "SELECT stamp FROM bond WHERE user = ?1 AND kind = \(bond: .like) AND target = ?2"
   private static let shareQuery =
     "SELECT stamp FROM post INDEXED BY post_share WHERE user = ?1 AND kind = \(post: .share) AND about = ?2"
@@ -77,15 +81,15 @@ extension TimelineView {
   }
 
   /// The likes, comments and shares that these posts have from some people, who are listed for each author. Those that
-  /// sanctions hide are left out. For the `restricted` posts, it has everybody's comments and shares.
-  package func reactions(to posts: [PostID], by people: [UserID: Set<UserID>], restricted: Set<PostID>)
+  /// sanctions hide are left out. For the `restricted` posts, it has everybody's comments since the given time.
+  package func reactions(to posts: [PostID], by people: [UserID: Set<UserID>], restricted: [PostID: Int64])
     throws(DatabaseError) -> (
       likes: [Reaction], posts: [PostFacts]
     )
   {
-    let concerned = posts.filter { people[$0.author] != nil || restricted.contains($0) }
+    let concerned = Set(posts.filter { people[$0.author] != nil || restricted[$0] != nil })
     if concerned.isEmpty { return ([], []) }
-    // The posts of an author stand together among the likes of a user.
+    // The posts of an author stand together among the reactions of a user.
     var ranges: [[any QueryValue]] = []
     for (author, own) in Dictionary(grouping: concerned, by: \.author) {
       guard let first = own.min(), let last = own.max() else { continue }
@@ -104,15 +108,20 @@ extension TimelineView {
       likes.append(Reaction(row.user(0), to: .post(post), at: row.integer(2)))
     }
     let writing = LookUp(
-      """
-      SELECT user, id FROM post INDEXED BY post_comment WHERE about = ?1 AND kind = \(post: .comment)
-      UNION ALL SELECT user, id FROM post INDEXED BY post_share WHERE about = ?1 AND kind = \(post: .share)
-      """, concerned.map { [$0] }, isOwn: false
-    ) { place, row in
-      let isListed = people[concerned[place].author]?.contains(row.user(0)) == true
-      if isListed || restricted.contains(concerned[place]), let id = row.entry(0) { ids.append(id) }
+      "SELECT user, id, about FROM post WHERE user = ?1 AND about BETWEEN ?2 AND ?3 AND \(Self.isReaction)",
+      ranges, isOwn: true
+    ) { _, row in
+      if let post = row.postID(2), concerned.contains(post), let id = row.entry(0) { ids.append(id) }
     }
-    try rows.run([liking, writing])
+    // The stamp of a comment is never later than the time in its id.
+    let starts: [[any QueryValue]] = restricted.map { [$0.key, EventID(atLeast: $0.value)] }
+    let replying = LookUp(
+      "SELECT user, id FROM post INDEXED BY post_comment WHERE about = ?1 AND id >= ?2 AND kind = \(post: .comment)",
+      starts, isOwn: false
+    ) { _, row in
+      if let id = row.entry(0) { ids.append(id) }
+    }
+    try rows.run([liking, writing, replying])
     let written = try stored(ids)
     return (likes, written.values.filter { !$0.isSanctioned })
   }

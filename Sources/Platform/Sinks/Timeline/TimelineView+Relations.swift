@@ -23,8 +23,10 @@ final class RelationRows {
 
   private static let lastingHides =
     " UNION ALL SELECT user, \(bond: .hide), target, since, -1 FROM barrier WHERE user = ?1 AND kind = \(barrier: .hide)"
-  private static let ofHider =
-    "SELECT user, kind, target, stamp, -1 FROM bond WHERE user = ?1 AND kind = \(bond: .hide)" + lastingHides
+  private static let ofHide = """
+    SELECT user, kind, target, stamp, -1 FROM bond WHERE user = ?1 AND kind = \(bond: .hide) AND target = ?2
+    \(lastingHides) AND target = ?2
+    """
 
   private static func target(of kind: Bond.Kind, _ row: any ResultRow, column: Int32) -> Bond.Target {
     let post = kind == .hide || kind == .threadMute ? row.postID(column) : nil
@@ -57,16 +59,20 @@ final class RelationRows {
     LookUp(Self.ofPair, bonds.map { [$0.user, $0.target] }, isOwn: true) { self.add($1) }
   }
 
-  /// The replies that these users have hidden.
-  func hides(by users: Set<UserID>) -> LookUp {
-    LookUp(Self.ofHider, users.map { [$0] }, isOwn: true) { self.add($1) }
+  private func possibleHides(of comments: [PostFacts]) -> [Bond] {
+    comments.flatMap { comment in
+      Set(comment.about.map(relations.keepers) ?? []).map { Bond($0, .hide, .post(comment.post)) }
+    }
+  }
+
+  /// Whether their keepers have hidden these comments.
+  func hides(of comments: [PostFacts]) -> LookUp {
+    LookUp(Self.ofHide, possibleHides(of: comments).map { [$0.user, $0.target] }, isOwn: true) { self.add($1) }
   }
 
   /// When the keepers of these comments last showed them again. A hide that arrives later may be older.
   func unhides(of comments: [PostFacts]) -> LookUp {
-    let bonds = comments.flatMap { comment in
-      Set(comment.about.map(relations.keepers) ?? []).map { Bond($0, .hide, .post(comment.post)) }
-    }
+    let bonds = possibleHides(of: comments)
     let sql = "SELECT stamp FROM ended WHERE user = ?1 AND kind = \(bond: .hide) AND target = ?2"
     return LookUp(sql, bonds.map { [$0.user, $0.target] }, isOwn: true) {
       self.relations.addEnd(of: bonds[$0], at: $1.integer(0))
@@ -140,13 +146,6 @@ extension TimelineView {
     return Viewer(user, found.relations)
   }
 
-  /// All present and former blocks by these users and of them.
-  package func blocks(around users: [UserID]) throws(DatabaseError) -> Relations {
-    let found = RelationRows()
-    try rows.run(found.around(users, kinds: [.block]))
-    return found.relations
-  }
-
   /// The blocks and removals by a user and of the user.
   package func followBarriers(around user: UserID) throws(DatabaseError) -> Relations {
     let found = RelationRows()
@@ -177,17 +176,13 @@ extension TimelineView {
     let parents = comments.compactMap(\.about)
     found.relations.threads = if let known { known } else { try threads(above: parents) }
     var blocks = Set(reactions.filter { $0.user != $0.recipient }.flatMap(\.blocks))
-    var keepers: Set<UserID> = []
     for comment in comments {
-      for keeper in comment.about.map(found.relations.keepers) ?? [] {
-        keepers.insert(keeper)
-        if keeper != comment.post.author {
-          blocks.formUnion(Reaction(comment.post.author, to: .user(keeper), at: 0).blocks)
-        }
+      for keeper in comment.about.map(found.relations.keepers) ?? [] where keeper != comment.post.author {
+        blocks.formUnion(Reaction(comment.post.author, to: .user(keeper), at: 0).blocks)
       }
     }
     let lookUps = [
-      found.blocks(blocks), found.deletions(of: Array(Set(posts))), found.hides(by: keepers),
+      found.blocks(blocks), found.deletions(of: Array(Set(posts))), found.hides(of: comments),
       found.sanctions(of: targets),
     ]
     try rows.run(lookUps + found.restrictions(of: parents.map(found.relations.threads.top)))
