@@ -38,7 +38,7 @@ export function paged({ path, parameters = {}, items, key, list, draw, empty, ol
   const nothing = make("p", { class: "empty", hidden: true }, empty);
   const loading = make("p", { class: "loading" }, "Loading…");
   const behind = old();
-  const more = make("button", { type: "button", class: "wide", hidden: true, onclick: loadOlder }, older);
+  const more = make("button", { type: "button", class: "wide", hidden: true, onclick: () => fill(shown.length + 1) }, older);
   const news = make("button", { type: "button", class: "wide primary", hidden: true, onclick: () => load(undefined, true) });
   /** @type {Item[]} */
   let shown = [];
@@ -61,6 +61,11 @@ export function paged({ path, parameters = {}, items, key, list, draw, empty, ol
     shown = [...shown, ...(await items(page)).filter((item) => !known.has(key(item)))];
     next = page.next;
     redraw();
+  }
+
+  /** Follows the cursor until so many items are shown, or the user has left. A page may be empty without being the last. */
+  async function fill(wanted = PAGE) {
+    while (next && shown.length < wanted && list.isConnected) await loadOlder();
   }
 
   /** Reads from the start until the last item that is shown, unless too many new ones stand before it. */
@@ -98,6 +103,8 @@ export function paged({ path, parameters = {}, items, key, list, draw, empty, ol
 
   async function load(/** @type {string | undefined} */ after, showsAll = false) {
     const { fresh, before } = await read(after);
+    // An empty first page must not rewind the cursor of a list that is still empty.
+    if (before && next !== undefined && !fresh.length && !shown.length) return;
     const places = new Map(shown.map((item, place) => [key(item), place]));
     const known = fresh.flatMap((item, place) => (places.has(key(item)) ? [place] : []));
     const added = fresh.slice(0, known[0]);
@@ -119,5 +126,5 @@ export function paged({ path, parameters = {}, items, key, list, draw, empty, ol
     redraw();
   }
 
-  return { elements: [behind, news, list, loading, nothing, more], refresh: (/** @type {string} */ after) => (isRanked && shown.length ? renew(after) : load(after)), count: () => shown.length };
+  return { elements: [behind, news, list, loading, nothing, more], refresh: (/** @type {string} */ after) => (isRanked && shown.length ? renew(after) : load(after)), fill, count: () => shown.length };
 }

@@ -50,7 +50,8 @@ export function search(_, parameters) {
     if (mine !== asked) return;
     results = next;
     found.replaceChildren(...next.elements);
-    if (field.value) say(`${count(next.count(), "post")}${next.count() < 50 ? "" : " or more"}`);
+    await next.fill();
+    if (mine === asked && field.value) say(`${count(next.count(), "post")}${next.count() < 50 ? "" : " or more"}`);
   }
   let pause;
   field.addEventListener("input", () => {
