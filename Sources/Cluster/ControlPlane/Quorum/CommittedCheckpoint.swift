@@ -14,7 +14,7 @@ package final class CommittedCheckpoint {
   private let file: SyncedMark
 
   package init(in logDirectory: String, _ files: any FileSystem) {
-    file = SyncedMark(in: logDirectory, files, name: ".metadata_committed")
+    file = SyncedMark(in: logDirectory, files, name: LogDirectory.committedFile)
     offsetAtStart = file.read() ?? .zero
     offset = offsetAtStart
   }

@@ -26,7 +26,7 @@ package final class LossLedger {
     self.files = files
     self.broker = broker
     self.origin = origin
-    path = directory + "/.data_loss"
+    path = directory + "/" + LogDirectory.lossFile
     guard files.exists(path) else { return }
     let stored = (try? files.contents(of: path, limit: 64 << 20)) ?? []
     let body = Array(stored.dropLast(4))

@@ -1,3 +1,4 @@
+import CommitLog
 import JSON
 import LogStore
 import Machine
@@ -41,7 +42,7 @@ final class PowerWatch {
   var shortenedLogs: Set<TopicPartition> = []
 
   init(_ directory: NodeDirectory, on machine: Machine) {
-    let path = directory.configuration.logDirectory + "/.power_watch"
+    let path = directory.configuration.logDirectory + "/" + LogDirectory.powerFile
     self.path = path
     files = directory.files
     loop = machine.data

@@ -64,10 +64,22 @@ extension LogDirectory {
     if let known = found, known.clusterID != clusterID || known.nodeID != nodeID {
       found = try? properties(in: Self.metaCopy)
     }
+    if found == nil { try removeLeftoversIfEmptied() }
     let identity = found ?? Properties(clusterID: clusterID, nodeID: nodeID, directoryID: newDirectoryID)
     let text = Self.text(of: identity, version: "1")
     for name in [Self.metaFile, Self.metaCopy] where (try? properties(in: name)) != identity { try write(name, text) }
     return identity
+  }
+
+  package static let committedFile = ".metadata_committed"
+  package static let lossFile = ".data_loss"
+  package static let powerFile = ".power_watch"
+
+  /// `rm -r DIRECTORY/*` leaves hidden files. They describe the removed logs, which may be those of another cluster.
+  private func removeLeftoversIfEmptied() throws(LogError) {
+    let leftovers = [Self.committedFile, Self.lossFile, Self.powerFile].filter { fileSystem.exists(path + "/" + $0) }
+    guard !leftovers.isEmpty, try partitions().allSatisfy({ $0.state != .live }) else { return }
+    for name in leftovers { try removeFile(name) }
   }
 
   static func text(of identity: Properties, version: String) -> String {

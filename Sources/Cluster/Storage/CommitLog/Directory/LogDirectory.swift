@@ -102,7 +102,7 @@ public final class LogDirectory {
   /// nothing, even if processes crashed. `boot` identifies the time since the machine's start. Nil if this is unknown.
   public func hasKeptPageCache(boot: String?) -> Bool {
     guard let boot, let known = try? text(Self.bootFile) else { return false }
-    return known == boot || known == boot + Self.listsMark
+    return [boot, boot + Self.listsMark, boot + Self.gapsMark + Self.listsMark].contains(known)
   }
 
   /// Whether the logs' lists of segments are right. Older versions remove segments without changing the lists. If one
@@ -112,10 +112,18 @@ public final class LogDirectory {
     return known.hasSuffix(Self.listsMark)
   }
 
+  /// Whether every log that has copied a gap since its last checkpoint has a marker file. Release 0.5 wrote none.
+  package var hasGapMarkers: Bool { (try? text(Self.bootFile))?.hasSuffix(Self.gapsMark + Self.listsMark) ?? false }
+
   private static let listsMark = " lists"
+  private static let gapsMark = " gaps"
 
   /// Needs no sync: if a power failure removes the value, it is outdated anyway.
-  public func note(boot: String) throws(LogError) { try write(Self.bootFile, boot + Self.listsMark, durable: false) }
+  public func note(boot: String) throws(LogError) { try note(boot: boot, hasGapMarkers: false) }
+
+  package func note(boot: String, hasGapMarkers: Bool) throws(LogError) {
+    try write(Self.bootFile, boot + (hasGapMarkers ? Self.gapsMark : "") + Self.listsMark, durable: false)
+  }
 
   /// From now on, the page cache may have lost something: see ``hasKeptPageCache(boot:)``.
   public func forgetBoot() throws(LogError) { try removeFile(Self.bootFile) }
@@ -200,7 +208,7 @@ public final class LogDirectory {
   /// Removes a checkpoint that is no longer needed.
   public func remove(_ checkpoint: Checkpoint) throws(LogError) { try removeFile(checkpoint.rawValue) }
 
-  private func removeFile(_ name: String) throws(LogError) {
+  func removeFile(_ name: String) throws(LogError) {
     let file = path + "/" + name
     guard fileSystem.exists(file) else { return }
     try io { () throws(FileError) in try fileSystem.unlink(file) }
