@@ -22,6 +22,7 @@ extension LogStore {
     checkpoints.writeLostEnds(Set(folders.filter { $0.state == .live }.map(\.partition)))
     let hasKeptPageCache = directory.hasKeptPageCache(boot: boot)
     let areListed = directory.hasSegmentLists
+    let hadGapMarkers = directory.hasGapMarkers
     var count = 0
     var scanned = 0
     var missing = Set(recoveryPoints.filter { $0.value > .zero }.keys)
@@ -47,7 +48,8 @@ extension LogStore {
         missing.remove(folder.partition)
         if recoveryPoints[folder.partition] == nil { unlisted += 1 }
         let opened = try openLog(
-          folder.partition, topic: topic, &replay, isIntact: hasKeptPageCache, isListed: areListed)
+          folder.partition, topic: topic, &replay, isIntact: hasKeptPageCache, isListed: areListed,
+          hasGapMarkers: hadGapMarkers)
         if lostEnds.contains(folder.partition) || replay.damage != nil { opened.hasLostItsEnd = true }
         noteDoubt(of: opened, folder.partition)
         unclaimed[folder.partition] = (TopicIDPartition(topic, folder.partition.partition), opened)
@@ -76,8 +78,11 @@ extension LogStore {
       isWhole = false
       log.warn("recovery points are missing, so logs may have lost their ends", "partitions=\(unlisted)")
     }
+    let hasGapMarkers = hadGapMarkers || wasCleanShutdown || count == 0
     // Otherwise the next start must look for missing records again.
-    if let boot, !hasKeptPageCache || !areListed, isWhole { try directory.note(boot: boot) }
+    if let boot, !hasKeptPageCache || !areListed || hasGapMarkers != hadGapMarkers, isWhole {
+      try directory.note(boot: boot, hasGapMarkers: hasGapMarkers)
+    }
   }
 
   private func finish(_ replay: JournalReplay, _ folders: [LogDirectory.PartitionFolder], afterPowerLoss: Bool)
@@ -145,7 +150,8 @@ extension LogStore {
 
   /// Recovery does not depend on the topic's settings, because they are not known yet.
   private func openLog(
-    _ name: TopicPartition, topic: TopicID, _ replay: inout JournalReplay, isIntact: Bool, isListed: Bool
+    _ name: TopicPartition, topic: TopicID, _ replay: inout JournalReplay, isIntact: Bool, isListed: Bool,
+    hasGapMarkers: Bool
   ) throws(LogError) -> PartitionLog {
     let recoveryPoint = checkpoints.offsets(in: .recoveryPoint)[name] ?? .zero
     func recover(wasCleanShutdown: Bool) throws(LogError) -> PartitionLog {
@@ -155,7 +161,11 @@ extension LogStore {
         recovery: LogRecovery(keepsGaps: true, repairs: true, isIntact: isIntact, isListed: isListed), now: wallClock)
     }
     var opened = try recover(wasCleanShutdown: wasCleanShutdown)
-    let corrected = try opened.correctLastBaseOffset { end in
+    // A checkpoint beyond the gap means that it may be older, and the result of compaction.
+    let checkpointed = max(
+      recoveryPoint, checkpoints.highWatermarksAtStart[name] ?? .zero, checkpoints.offsets(in: .cleaner)[name] ?? .zero)
+    let isKnown = hasGapMarkers && !wasCleanShutdown && checkpoints.isWhole
+    let corrected = try opened.correctLastBaseOffset(appendedFrom: isKnown ? checkpointed : nil) { end in
       end == recoveryPoint || end == checkpoints.highWatermarksAtStart[name]
         || replay.hasBatch(endingAt: end, of: name, topic: topic)
     }

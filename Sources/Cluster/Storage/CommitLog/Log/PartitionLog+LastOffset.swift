@@ -3,12 +3,27 @@ import Primitives
 import Records
 
 extension PartitionLog {
+  /// An empty file. Without it, every append has continued at the log's end.
+  private var gapMarker: String { directory + "/offset-gaps" }
+
+  /// Call it before a batch that follows a gap is appended.
+  func createGapMarker() throws(LogError) {
+    guard !fileSystem.exists(gapMarker) else { return }
+    try checkUsable()
+    try io { () throws(FileError) in _ = try fileSystem.open(gapMarker, create: true) }
+    try afterFailureStop { () throws(LogError) in
+      try io { () throws(FileError) in try fileSystem.syncDirectory(directory) }
+    }
+  }
+
   /// Corrects a base offset of the last batch that corruption has raised. No checksum covers it, and no later batch
-  /// contradicts it. Compaction also leaves gaps, so the batch is moved only if the log is known to have ended there.
+  /// contradicts it. Compaction also leaves gaps, so the batch is moved only if the log is known to have ended there,
+  /// or if no append has left a gap and a single flipped bit explains this one.
   ///
+  /// - Parameter appendedFrom: the offset from which only an append can have left a gap. Nil if unknown.
   /// - Parameter wasLogEnd: whether a checkpoint or the journal has this offset as an end of the log.
   /// - Returns: the corrected offset, or nil if nothing has changed. After a change, the log must be recovered again.
-  package func correctLastBaseOffset(wasLogEnd: (Offset) -> Bool) throws(LogError) -> Offset? {
+  package func correctLastBaseOffset(appendedFrom: Offset?, wasLogEnd: (Offset) -> Bool) throws(LogError) -> Offset? {
     guard active.size > 0, !wasLogEnd(logEndOffset), let (last, position) = try active.find(logEndOffset - 1) else {
       return nil
     }
@@ -20,8 +35,11 @@ extension PartitionLog {
       expected = header.nextOffset
       cursor += header.totalSize
     }
-    guard cursor == position, logStartOffset <= expected, expected < last.baseOffset,
-      wasLogEnd(expected + (last.nextOffset - last.baseOffset)), try reader.hasValidChecksum(last, at: position)
+    guard cursor == position, logStartOffset <= expected, expected < last.baseOffset else { return nil }
+    let isContiguous = expected >= appendedFrom ?? Offset(.max) && !fileSystem.exists(gapMarker)
+    let isBitFlip = (expected.rawValue ^ last.baseOffset.rawValue).nonzeroBitCount == 1
+    guard (isContiguous && isBitFlip) || wasLogEnd(expected + (last.nextOffset - last.baseOffset)),
+      try reader.hasValidChecksum(last, at: position)
     else { return nil }
     let bytes = withUnsafeBytes(of: expected.rawValue.bigEndian) { Array($0) }
     try io { () throws(FileError) in

@@ -218,6 +218,7 @@ public final class PartitionLog {
     if isMending, let hole = damaged.first { return try fill(hole, with: batches, now: now) }
     let start = logStartOffset
     var first = start
+    var hasGap = false
     var position = 0
     var next = logEndOffset
     while position < batches.count {
@@ -231,10 +232,12 @@ public final class PartitionLog {
       do {
         try RecordBatch.verifyChecksum(UnsafeRawBufferPointer(rebasing: batches[position...]), header: header)
       } catch { throw .invalidBatch(error.message) }
+      if header.baseOffset > next { hasGap = true }
       next = header.nextOffset
       position += header.totalSize
     }
     guard position > 0 else { throw .invalidBatch("no batch") }
+    if hasGap { try createGapMarker() }
     defer { if flaw("followers forget producers") { producers = ProducerStateTable() } }
     guard first < start else { return try write(batches, lastOffset: next - 1, now: now) }
     try truncateFully(startingAt: first, now: now)
