@@ -27,6 +27,8 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
   }
 
   public let servers: [Server]
+  /// False for a single server, and with `target_session_attrs=primary`.
+  package let allowsReplicaReads: Bool
 
   private static let form = "postgresql://USER:PASSWORD@HOST:PORT,HOST:PORT/NAME"
   /// A dead host is noticed within 3 s, also during a long query.
@@ -55,6 +57,7 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
       throw .refused("a port in the address is not a number below 65536. The address has the form \(Self.form)")
     }
     let count = max(1, lists[0].values.count, lists[1].values.count)
+    allowsReplicaReads = count > 1 && given["target_session_attrs"] != "primary"
     let password = RenewedSecret(given["password"])
     servers = (0..<count).map { number in
       var options = Self.defaults.merging(given) { $1 }

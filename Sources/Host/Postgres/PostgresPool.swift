@@ -16,6 +16,8 @@ public final class PostgresPool: Sendable {
 
     public var isPrimary: Bool { if case .primary = self { true } else { false } }
 
+    fileprivate var isStandby: Bool { if case .standby = self { true } else { false } }
+
     public var name: String { isPrimary ? "primary" : rank == nil ? "away" : "standby" }
 
     /// Nil if it cannot be used.
@@ -98,6 +100,23 @@ public final class PostgresPool: Sendable {
   public func settledRoles() -> [Role?] {
     wait { !$0.roles.contains(nil) }
     return roles
+  }
+
+  package var hasPrimary: Bool { state.withLock { $0.hasPrimary } }
+
+  /// The standbys that may serve reads, as indexes of the address's servers.
+  package var readReplicas: [Int] {
+    guard address.allowsReplicaReads else { return [] }
+    return state.withLock { state in state.roles.indices.filter { state.roles[$0]?.isStandby == true } }
+  }
+
+  /// A connection for the caller alone. A waiting call fails when the server goes silent or is promoted.
+  package func connect(toReplica server: Int) throws(DatabaseError) -> PostgresConnection {
+    let connection = try PostgresConnection(address.servers[server], name: name)
+    connection.isAbandoned = { [weak self] in self?.roles[server]?.isStandby != true }
+    connection.timeoutMilliseconds = 2000
+    try connection.execute(settings)
+    return connection
   }
 
   /// Only a new pool waits.

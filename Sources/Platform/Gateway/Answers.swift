@@ -5,6 +5,7 @@ import HTTPServer
 import JSON
 import KafkaClient
 import Postgres
+import PostgresResults
 import Primitives
 import Results
 import Sinks
@@ -73,6 +74,8 @@ final class Answers {
   /// The numbers of answers and of failures for each sink since the start.
   private(set) var answered: [Sink: Int] = [:]
   private(set) var failures: [Sink: Int] = [:]
+
+  var replicaOutcomes: [ReplicaOutcome: Int] { reader.place.database?.replicaOutcomes ?? [:] }
 
   private static let maximumOpen = 512
   /// How many of them may wait for events, and for events that are not in the log. Those may never come.
@@ -152,16 +155,20 @@ final class Answers {
     let (sink, key, time) = (waiting.sink, waiting.key, MonotonicClock.nanoseconds)
     let recent = recentProgress(for: waiting, at: time)
     let checks = cleared.access(at: time, repeatsChecks: waiting.place != nil)
-    loop.offload { [popularPosts] in
-      Result { () throws(DatabaseError) in
-        // Read the progress first, so that the results are at least as new.
-        let progress = if let recent { recent } else { try reader.progress(of: sink) }
-        let now = EventLoop.wallClockMilliseconds
-        let feeds = FeedReader(reader, cleared: checks)
-        feeds.popularPosts = popularPosts
-        return Found(
-          answer: try key.question.answer(from: feeds, limit: key.limit, now: now), progress: progress, time: time)
+    loop.offload { [popularPosts] () -> Result<Found, DatabaseError> in
+      func find(_ known: [PartitionName: SocialReader.Progress]?) -> Result<Found, DatabaseError> {
+        Result { () throws(DatabaseError) in
+          // Read the progress first, so that the results are at least as new.
+          let progress = if let known { known } else { try reader.progress(of: sink) }
+          let now = EventLoop.wallClockMilliseconds
+          let feeds = FeedReader(reader, cleared: checks)
+          feeds.popularPosts = popularPosts
+          return Found(
+            answer: try key.question.answer(from: feeds, limit: key.limit, now: now), progress: progress, time: time)
+        }
       }
+      guard let database = reader.place.database, database.pool.address.servers.count > 1 else { return find(recent) }
+      return database.readPreferringReplica(sink) { find($0) }
     } then: { [self] result in
       // The shared reader stays the last choice.
       if reader === self.reader { idle[sink]?.insert(reader, at: 0) } else { idle[sink]?.append(reader) }

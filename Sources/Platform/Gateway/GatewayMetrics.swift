@@ -1,4 +1,5 @@
 import BrokerMetrics
+import PostgresResults
 import Primitives
 import ProcessResources
 import Sinks
@@ -29,6 +30,7 @@ struct GatewayMetrics: Sendable {
   var streaming: Streaming?
   var answers: [Sink: Int] = [:]
   var failures: [Sink: Int] = [:]
+  var replicaReads: [ReplicaOutcome: Int] = [:]
   /// In milliseconds. Sinks with an unknown value are missing.
   var behind: [Sink: Int64] = [:]
   var progress: [Sink: [PartitionName: SocialReader.Progress]] = [:]
@@ -53,6 +55,12 @@ struct GatewayMetrics: Sendable {
     for (sink, count) in answers.sorted(by: Self.byName) { page.sample(count, Self.label(sink)) }
     page.metric("streamsocial_gateway_failures_total", .counter, "Requests for which a consumer's results could not be read.")
     for (sink, count) in failures.sorted(by: Self.byName) { page.sample(count, Self.label(sink)) }
+    page.metric(
+      "streamsocial_gateway_replica_reads_total", .counter,
+      "Attempts to read from a PostgreSQL replica, by outcome: served, lagging or failed.")
+    for outcome in ReplicaOutcome.allCases {
+      page.sample(replicaReads[outcome] ?? 0, PrometheusLabels("outcome", outcome.rawValue))
+    }
     writeProgress(to: &page)
     page.metric(
       "streamsocial_erasure_pending_seconds", .gauge, "The age of the oldest deletion that is not erased; 0 if there is none.")

@@ -345,6 +345,7 @@ final class GatewayService: @unchecked Sendable {
     metrics.stale = Set(Sink.allCases.filter { !probe.core.results(of: $0).isCurrent })
     metrics.answers = answers.answered
     metrics.failures = answers.failures
+    metrics.replicaReads = answers.replicaOutcomes
     metrics.progress = progress
     metrics.webhook = notifier.map { notifier in (notifier.report.withLock { $0 }, WallClock.milliseconds) }
     metrics.erasure = deletions.finding.map { finding in

@@ -77,8 +77,7 @@ extension PostgresStore {
     }
   }
 
-  private func generations(of wanted: Sink?, _ server: PostgresConnection) throws(DatabaseError) -> [PostgresGeneration]
-  {
+  func generations(of wanted: Sink?, _ server: PostgresConnection) throws(DatabaseError) -> [PostgresGeneration] {
     try server.run(
       """
       SELECT sink, number, \(Seal.plainVersion), spelling, \(Seal.readyTime) IS NOT NULL, id,

@@ -9,21 +9,14 @@ import Synchronization
 /// One schema has what the platform has once, and each generation of a sink has a schema of its own, which all
 /// partitions share. Calls block. They fail at once while no server answers.
 public final class PostgresStore: Sendable, CustomStringConvertible {
-  /// A copy of a generation's cursors. Only those that have changed since are read again.
-  private struct Cursors {
-    var schema = ""
-    var epoch = 0
-    var turn: Int64 = 0
-    /// The number of events for which queries were planned.
-    var plannedFor: Int64 = 0
-    var progress: [PartitionName: SocialReader.Progress] = [:]
-  }
-
   public let pool: PostgresPool
   /// The prefix of the platform's topics. Each has its own schemas.
   let prefix: String
   private let known = Mutex<(generations: [PostgresGeneration], epoch: Int, until: ContinuousClock.Instant)?>(nil)
-  private let cursors = Mutex<[Sink: Cursors]>([:])
+  private let cursors = Mutex<[Sink: (cache: CursorCache, epoch: Int)]>([:])
+  /// The timeline's cursors, as last read from a primary.
+  let primaryTimeline = Mutex<CursorCache?>(nil)
+  let router = Mutex(ReplicaRouter())
 
   /// Connects in the background.
   public init(_ address: PostgresAddress, prefix: String = TopicPrefix.ofThisProcess) {
@@ -41,8 +34,10 @@ public final class PostgresStore: Sendable, CustomStringConvertible {
   func schema(_ name: String) -> String { "\"streamsocial_\(prefix)\(name.replacing("-", with: "_"))\"" }
   var catalog: String { schema("platform") }
 
-  /// The generation that readers use: the newest ready one, if possible with the tables of this release.
-  func current(_ sink: Sink) throws(DatabaseError) -> PostgresGeneration? {
+  func current(_ sink: Sink) throws(DatabaseError) -> PostgresGeneration? { try readyGenerations().current(sink) }
+
+  func readyGenerations() throws(DatabaseError) -> [PostgresGeneration] {
+    if let session = ReplicaSession.current.get() { return session.generations }
     let epoch = pool.epoch
     var all = known.withLock { $0.flatMap { $0.epoch == epoch && $0.until > .now ? $0.generations : nil } }
     if all == nil {
@@ -53,7 +48,14 @@ public final class PostgresStore: Sendable, CustomStringConvertible {
       known.withLock { $0 = (found, epoch, .now + .milliseconds(isWhole ? 500 : 0)) }
       all = found
     }
-    let ready = (all ?? []).filter { $0.sink == sink && $0.isReady }
+    return (all ?? []).filter(\.isReady)
+  }
+}
+
+extension [PostgresGeneration] {
+  /// The generation that readers use: the newest ready one, if possible with the tables of this release.
+  func current(_ sink: Sink) -> PostgresGeneration? {
+    let ready = filter { $0.sink == sink && $0.isReady }
     return ready.last { $0.version == sink.version } ?? ready.last
   }
 }
@@ -70,7 +72,7 @@ extension PostgresStore: ResultStore {
     {
       guard !keys.isEmpty else { return }
       let query = PostgresQuery.lookUp(sql, in: generation.schema, keys)
-      let answers = try store.pool.with { server throws(DatabaseError) in try server.run([query]) }
+      let answers = try store.withReadConnection { server throws(DatabaseError) in try server.run([query]) }
       answers[0].eachRow { row($0.keyNumber, $0) }
     }
 
@@ -80,7 +82,7 @@ extension PostgresStore: ResultStore {
       let needed = lookUps.filter { !$0.keys.isEmpty }
       guard !needed.isEmpty else { return }
       let queries = needed.map { PostgresQuery.lookUp($0.sql, in: generation.schema, $0.keys) }
-      let answers = try store.pool.with { server throws(DatabaseError) in try server.run(queries) }
+      let answers = try store.withReadConnection { server throws(DatabaseError) in try server.run(queries) }
       for (rows, question) in zip(answers, needed) { rows.eachRow { question.row($0.keyNumber, $0) } }
     }
 
@@ -92,7 +94,7 @@ extension PostgresStore: ResultStore {
 
     func progress(around users: Set<UserID>) throws(DatabaseError) -> [UserID: SocialReader.Progress] {
       guard !users.isEmpty else { return [:] }
-      let all = try store.progress(of: generation)
+      let all = try store.readCursors(of: generation).progress
       let count = generation.counts[.userActions]
       var progress: [UserID: SocialReader.Progress] = [:]
       for user in users { progress[user] = all[PartitionName(.userActions, user.partition(of: count))] }
@@ -104,7 +106,7 @@ extension PostgresStore: ResultStore {
     }
 
     func hits(_ search: Search, before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit] {
-      try store.pool.with { server throws(DatabaseError) in
+      try store.withReadConnection { server throws(DatabaseError) in
         try PostgresSearch.hits(search, before: before ?? .first, count: count, in: generation.schema, server)
       }
     }
@@ -124,7 +126,10 @@ extension PostgresStore: ResultStore {
   package func read<Result: Sendable>(_ sink: Sink, _ body: (any SinkRows) throws(DatabaseError) -> Result)
     throws(DatabaseError) -> Result
   {
-    if let generation = try current(sink) { return try body(Tables(store: self, generation: generation)) }
+    if let generation = try current(sink) {
+      if sink == .timeline { try rejectStaleStandby(generation) }
+      return try body(Tables(store: self, generation: generation))
+    }
     // Without other results, answers are only incomplete. Without the timeline's, blocks would not hold.
     guard sink != .timeline else { throw DatabaseError(state: "55000", "the timeline's results are being built") }
     return try body(NoRows())
@@ -144,49 +149,27 @@ extension PostgresStore: ResultStore {
     -> [PartitionName: SocialReader.Progress]
   {
     guard let generation = try current(sink) else { return [:] }
-    return try progress(of: generation)
+    return try readCursors(of: generation).progress
   }
 
-  private func progress(of generation: PostgresGeneration) throws(DatabaseError) -> [PartitionName: SocialReader
-    .Progress]
-  {
-    let sink = generation.sink
-    let schema = generation.schema
-    let epoch = pool.epoch
-    var copy = cursors.withLock { $0[sink] } ?? Cursors()
-    if copy.schema != schema || copy.epoch != epoch { copy = Cursors(schema: schema, epoch: epoch) }
-    let changed: PostgresRows
+  func readCursors(of generation: PostgresGeneration) throws(DatabaseError) -> CursorCache {
+    if let session = ReplicaSession.current.get() { return try session.refresh(generation) }
+    let (sink, epoch, isPrimary) = (generation.sink, pool.epoch, pool.hasPrimary)
+    var cache = CursorCache(generation)
+    if let last = cursors.withLock({ $0[sink] }), last.epoch == epoch, last.cache.generation == generation {
+      cache = last.cache
+    }
     do throws(DatabaseError) {
-      changed = try pool.with { server throws(DatabaseError) in
-        try server.run(
-          """
-          SELECT c.partition, c.next, c.time, c.asides, t.n FROM \(schema).turn t LEFT JOIN \(schema).cursor c
-            ON c.turn > CASE WHEN t.n > $1::bigint THEN $1::bigint ELSE 0 END
-          WHERE t.n <> $1::bigint
-          """, copy.turn.parameter)
-      }
+      let hasGrown = try pool.with { server throws(DatabaseError) in try cache.refresh(from: server) }
+      if hasGrown { pool.discardPlans() }
     } catch {
       // A worker of Citus can fail over, and lose commits, while the epoch stays.
       cursors.withLock { $0[sink] = nil }
       throw error
     }
-    guard changed.count > 0 else { return copy.progress }
-    if changed.integer(4) < copy.turn { copy.progress = [:] }
-    copy.turn = changed.integer(4)
-    changed.eachRow { row in
-      guard !row.isNull(0) else { return }
-      let name = generation.counts.partition(numbered: row.integer(0))
-      copy.progress[name] = SocialReader.Progress(
-        next: row.integer(1), time: row.integer(2), asides: row.integer(3),
-        partitions: Int64(generation.counts[name.topic]))
-    }
-    // A plan that was made for nearly empty tables is bad for full ones.
-    if case let events = copy.progress.values.reduce(0, { $0 &+ $1.next }), events / 2 > copy.plannedFor {
-      copy.plannedFor = max(500, events)
-      pool.discardPlans()
-    }
-    cursors.withLock { [copy] in $0[sink] = copy }
-    return copy.progress
+    cursors.withLock { [cache] in $0[sink] = (cache, epoch) }
+    if sink == .timeline, isPrimary, pool.epoch == epoch { primaryTimeline.withLock { [cache] in $0 = cache } }
+    return cache
   }
 
   package func asides(of sink: Sink, only partitions: Set<PartitionName>?, limit: Int) throws(DatabaseError)

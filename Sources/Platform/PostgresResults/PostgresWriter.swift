@@ -256,6 +256,8 @@ public final class PostgresWriter: ResultWriter {
       written += part.records.count
     }
     var queries = [Self.takeTurn, PostgresQuery(Self.move, cursors.arrays.map(\.bytes))] + results
+    // Only flushed WAL is replicated, so after an asynchronous commit replicas would lag by `wal_writer_delay`.
+    if !store.pool.readReplicas.isEmpty { queries.append(PostgresQuery("SET LOCAL synchronous_commit = local")) }
     do throws(DatabaseError) {
       if flaw("an offset is committed before its results") {
         try connection.commit(Array(queries.prefix(2)))

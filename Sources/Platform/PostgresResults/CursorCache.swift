@@ -1,0 +1,45 @@
+import Database
+import Postgres
+import Sinks
+import Social
+
+/// A copy of a generation's cursors on one server. A refresh reads only those that have changed.
+struct CursorCache {
+  let generation: PostgresGeneration
+  private(set) var progress: [PartitionName: SocialReader.Progress] = [:]
+  private var turn: Int64 = 0
+  /// The number of events for which queries were planned.
+  private var plannedFor: Int64 = 0
+
+  init(_ generation: PostgresGeneration) { self.generation = generation }
+
+  /// Returns whether to discard query plans: a plan that was made for nearly empty tables is bad for full ones.
+  mutating func refresh(from server: PostgresConnection) throws(DatabaseError) -> Bool {
+    let (schema, counts) = (generation.schema, generation.counts)
+    let changed = try server.run(
+      """
+      SELECT c.partition, c.next, c.time, c.asides, t.n FROM \(schema).turn t LEFT JOIN \(schema).cursor c
+        ON c.turn > CASE WHEN t.n > $1::bigint THEN $1::bigint ELSE 0 END
+      WHERE t.n <> $1::bigint
+      """, turn.parameter)
+    guard changed.count > 0 else { return false }
+    if changed.integer(4) < turn { progress = [:] }
+    turn = changed.integer(4)
+    changed.eachRow { row in
+      guard !row.isNull(0) else { return }
+      let name = counts.partition(numbered: row.integer(0))
+      progress[name] = SocialReader.Progress(
+        next: row.integer(1), time: row.integer(2), asides: row.integer(3), partitions: Int64(counts[name.topic]))
+    }
+    let events: Int64 = progress.values.reduce(0) { $0 &+ $1.next }
+    guard events / 2 > plannedFor else { return false }
+    plannedFor = max(500, events)
+    return true
+  }
+
+  /// Whether these results contain every event that the others do.
+  func covers(_ other: CursorCache) -> Bool {
+    guard generation.number == other.generation.number else { return generation.number > other.generation.number }
+    return other.progress.allSatisfy { (progress[$0.key]?.next ?? 0) >= $0.value.next }
+  }
+}
