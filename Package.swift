@@ -260,7 +260,7 @@ let platform: [Target] = part(
     library("Social", ["Primitives", "JSON"]),
     library("Visibility", ["Social", "Primitives"]),
     library("SQLiteResults", ["Sinks", "Database", "PosixFiles", "Social", "Language", "Primitives", "Libc"]),
-    library("PostgresResults", ["Sinks", "Database", "Postgres", "Social", "Language", "Primitives"]),
+    library("PostgresResults", ["Sinks", "Database", "Postgres", "Social", "Language", "Primitives", "Libc"]),
     library("Results", ["SQLiteResults", "PostgresResults", "Sinks", "Database", "Social"]),
     library(
       "Feeds", ["Primitives", "Sinks", "Visibility", "Social", "Language", "Database", "JSON"], settings: testable),

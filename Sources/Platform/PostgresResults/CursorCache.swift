@@ -40,6 +40,7 @@ struct CursorCache {
   /// Whether these results contain every event that the others do.
   func covers(_ other: CursorCache) -> Bool {
     guard generation.number == other.generation.number else { return generation.number > other.generation.number }
-    return other.progress.allSatisfy { (progress[$0.key]?.next ?? 0) >= $0.value.next }
+    // Erasure takes a turn without moving a cursor.
+    return turn >= other.turn && other.progress.allSatisfy { (progress[$0.key]?.next ?? 0) >= $0.value.next }
   }
 }

@@ -82,7 +82,7 @@ extension PostgresStore {
 
   /// While there is no primary, the timeline's cursors that this process last read from one.
   private var outageFloor: CursorCache? {
-    pool.address.allowsReplicaReads && !pool.hasPrimary ? primaryTimeline.withLock { $0 } : nil
+    pool.address.allowsReplicaReads && !pool.hasPrimary ? primaryTimeline.withLock { $0?.cache } : nil
   }
 
   /// Keeps a lagging standby from undoing blocks and deletions when it stands in for the primary.

@@ -15,7 +15,7 @@ public final class PostgresStore: Sendable, CustomStringConvertible {
   private let known = Mutex<(generations: [PostgresGeneration], epoch: Int, until: ContinuousClock.Instant)?>(nil)
   private let cursors = Mutex<[Sink: (cache: CursorCache, epoch: Int)]>([:])
   /// The timeline's cursors, as last read from a primary.
-  let primaryTimeline = Mutex<CursorCache?>(nil)
+  let primaryTimeline = Mutex<(cache: CursorCache, epoch: Int)?>(nil)
   let router = Mutex(ReplicaRouter())
 
   /// Connects in the background.
@@ -168,7 +168,13 @@ extension PostgresStore: ResultStore {
       throw error
     }
     cursors.withLock { [cache] in $0[sink] = (cache, epoch) }
-    if sink == .timeline, isPrimary, pool.epoch == epoch { primaryTimeline.withLock { [cache] in $0 = cache } }
+    if sink == .timeline, isPrimary, pool.epoch == epoch {
+      primaryTimeline.withLock { [cache] last in
+        // Concurrent reads finish in any order.
+        if let newer = last, newer.epoch == epoch, newer.cache.covers(cache) { return }
+        last = (cache, epoch)
+      }
+    }
     return cache
   }
 
