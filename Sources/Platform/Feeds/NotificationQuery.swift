@@ -37,7 +37,8 @@ extension FeedReader {
   /// tables know these for edited posts.
   public func mentions(in posts: [VisiblePost], _ entities: [[Entity]]) throws(DatabaseError) -> [[Mention?]] {
     let edited = zip(posts, entities).filter { $0.edited != nil && $1.contains { $0.kind == .mention } }.map(\.0.post)
-    let times = edited.isEmpty ? [:] : try results.inbox { rows throws(DatabaseError) in try rows.mentionTimes(in: edited) }
+    let times =
+      edited.isEmpty ? [:] : try results.inbox { rows throws(DatabaseError) in try rows.mentionTimes(in: edited) }
     return zip(posts, entities).map { post, all in
       all.map { entity in
         guard entity.kind == .mention else { return nil }
@@ -83,7 +84,8 @@ struct Inbox {
       if list == 0 { return try reactions(before: before, count: count) }
       if list == keys.count + 1 { return try view.acceptances(of: user, before: before, count: count).map(Entry.init) }
       if list > keys.count { return try view.sanctionNotices(of: user, before: before, count: count).map(Entry.init) }
-      return try rows.mentions(keys[list - 1], before: min(before, ends[keys[list - 1]] ?? before), count: count).map(Entry.init)
+      return try rows.mentions(keys[list - 1], before: min(before, ends[keys[list - 1]] ?? before), count: count).map(
+        Entry.init)
     }
     var mentioning: Set<PostID?> = []
     return try .filled(to: limit, from: list, position: \.notice.newest) { entries throws(DatabaseError) in
@@ -103,7 +105,9 @@ struct Inbox {
     let absences = try view.absences(among: missing.map(\.author))
     let mentions = notices.filter { $0.kind == .mention }
     var shown: [PostID: VisiblePost] = [:]
-    for case let post? in try feed.show(Array(posts.values), counting: Set(notices.compactMap(\.comment))) { shown[post.post] = post }
+    for case let post? in try feed.show(Array(posts.values), counting: Set(notices.compactMap(\.comment))) {
+      shown[post.post] = post
+    }
     let quoted = mentions.compactMap { notice in notice.post.flatMap { shown[$0] }.map { ($0, notice.newest) } }
     let mentioning = try naming(quoted, keys: keys)
     let sanctioned = try feed.ownPosts(notices.filter { $0.terms != nil }.compactMap { $0.post.flatMap { posts[$0] } })
@@ -141,7 +145,9 @@ struct Inbox {
   }
 
   /// Those of the posts that mention the user. The table has only keys, which `Alice` and `alice` share, so the text decides.
-  private func naming(_ posts: [(post: VisiblePost, added: EventID)], keys: [String]) throws(DatabaseError) -> Set<PostID> {
+  private func naming(_ posts: [(post: VisiblePost, added: EventID)], keys: [String]) throws(DatabaseError) -> Set<
+    PostID
+  > {
     let mentions = posts.map { post, added in
       Entity.allMentions(in: post.text).filter { keys.contains($0.key) }.map { Mention($0, at: added.milliseconds) }
     }
@@ -277,7 +283,9 @@ struct Inbox {
   private func hasRequests(_ group: Group) -> Bool { group.kind == .follow && viewer.isLocked }
 
   /// Divides each group of a private account's follows into open requests and accepted followers.
-  private func requestNotices(_ groups: [Group], where heeds: (InboxView.Told, Group) -> Bool) throws(DatabaseError) -> [Notice] {
+  private func requestNotices(_ groups: [Group], where heeds: (InboxView.Told, Group) -> Bool) throws(DatabaseError)
+    -> [Notice]
+  {
     if groups.isEmpty { return [] }
     let lists = zip(groups, try rows.newest(in: groups, count: Self.maximumRequests)).map { group, all in
       all.sorted { $0.id > $1.id }.prefix(Self.maximumRequests).filter { heeds($0, group) }

@@ -21,7 +21,12 @@ public struct Viewer: Sendable, Equatable {
   public init(_ user: UserID? = nil, _ relations: Relations = Relations()) {
     self.user = user
     self.relations = relations
-    if let user { estranged = relations.estranged[user] ?? [] }
+    guard let user else { return }
+    for bond in relations.bonds.keys where bond.kind == .block || bond.kind == .mute {
+      guard case .user(let target) = bond.target else { continue }
+      if bond.user == user { estranged.insert(target) }
+      if target == user { estranged.insert(bond.user) }
+    }
   }
 
   /// Notes the user's own bonds, and others' blocks and acceptances of the user. `arrival` is the record's timestamp.

@@ -17,9 +17,12 @@ final class RelationRows {
   private static let ofTarget = blocks(
     bonds: "bond INDEXED BY bond_blocker WHERE target = ?1 AND kind = \(bond: .block)",
     barriers: "barrier WHERE target = ?1")
-  private static let ofPair = blocks(
-    bonds: "bond WHERE user = ?1 AND target = ?2 AND kind = \(bond: .block)",
-    barriers: "barrier WHERE user = ?1 AND target = ?2")
+  /// With constant kinds, PostgreSQL may choose the partial indexes, and read all blocks of the target to find one.
+  private static let ofPair = """
+    SELECT user, kind, target, stamp, -1 FROM bond WHERE user = ?1 AND target = ?2 AND kind = ?3
+    UNION ALL SELECT user, \(bond: .block), target, since, until FROM barrier
+    WHERE user = ?1 AND target = ?2 AND kind = ?4
+    """
 
   private static let lastingHides =
     " UNION ALL SELECT user, \(bond: .hide), target, since, -1 FROM barrier WHERE user = ?1 AND kind = \(barrier: .hide)"
@@ -56,7 +59,10 @@ final class RelationRows {
   }
 
   func blocks(_ bonds: Set<Bond>) -> LookUp {
-    LookUp(Self.ofPair, bonds.map { [$0.user, $0.target] }, isOwn: true) { self.add($1) }
+    let keys = bonds.map { bond -> [any QueryValue] in
+      [bond.user, bond.target, Bond.Kind.block.rawValue, TimelineTables.BarrierKind.block.rawValue]
+    }
+    return LookUp(Self.ofPair, keys, isOwn: true) { self.add($1) }
   }
 
   private func possibleHides(of comments: [PostFacts]) -> [Bond] {
@@ -202,9 +208,10 @@ extension TimelineView {
 
   /// Those of these people's follows of a user that exist.
   package func follows(of user: UserID, by people: Set<UserID>) throws(DatabaseError) -> [Reaction] {
+    // With a constant kind, PostgreSQL may choose `bond_follower`, and read all followers to find one.
     try rows.own(
-      "SELECT stamp FROM bond WHERE user = ?1 AND kind = \(bond: .follow) AND target = ?2", each: people,
-      { [$0, user] },
+      "SELECT stamp FROM bond WHERE user = ?1 AND kind = ?2 AND target = ?3", each: people,
+      { [$0, Bond.Kind.follow.rawValue, user] },
       read: { Reaction($0, to: .user(user), at: $1.integer(0)) })
   }
 
