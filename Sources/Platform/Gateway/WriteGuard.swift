@@ -150,7 +150,7 @@ struct WriteGuard: Sendable {
 
 extension Event {
   /// The event that is ordered against earlier ones. A `save` takes effect through its bookmark.
-  fileprivate var ordered: Event {
+  var ordered: Event {
     guard var bookmark = lastingCopy else { return self }
     bookmark.isImported = isImported
     return bookmark

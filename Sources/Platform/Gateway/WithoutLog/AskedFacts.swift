@@ -58,7 +58,7 @@ final class AskedFacts {
       try? Rules(
         progress: partitions.isEmpty ? [:] : reader.progress(of: .timeline, only: partitions),
         gone: reader.gone(Array(Set(events.map(\.initiator)))),
-        facts: reader.facts(forWriting: events.filter { !$0.isImported }, recent: recent))
+        facts: reader.facts(forWriting: events.filter { !$0.isImported }.map(\.ordered), recent: recent))
     }
   }
 

@@ -39,6 +39,6 @@ struct UnappliedEvents {
       event.type != .accountDeleted && (gone.contains(event.initiator) || storedGone.contains(event.initiator))
         ? .accountDeleted : nil
     }
-    writeGuard.refuse(batch.accepted.filter { !$0.isImported }, in: &batch, given: stored)
+    writeGuard.refuse(batch.accepted.filter { !$0.isImported }.map(\.ordered), in: &batch, given: stored)
   }
 }
