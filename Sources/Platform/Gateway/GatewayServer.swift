@@ -1,6 +1,7 @@
 import EventLoop
 import HTTPServer
 import KafkaClient
+import Primitives
 import Results
 import Sinks
 import Social
@@ -47,11 +48,12 @@ public final class GatewayServer: Sendable {
 
   private static var limits: HTTPLimits {
     var limits = HTTPLimits()
-    limits.connections = 2000
+    // A quarter of the file descriptors stays for requests, brokers and results.
+    limits.streams = min(15_000, Descriptors.limit / 4 * 3)
+    limits.connections = max(2000, limits.streams + 500)
     // This is more than a request may have, so that a slightly larger request gets an error message. For even larger
     // ones, the connection is closed.
     limits.bodyBytes = 4 << 20
-    limits.streams = 1500
     limits.acceptsGzip = true
     return limits
   }

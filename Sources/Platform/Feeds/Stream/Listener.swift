@@ -42,6 +42,12 @@ package final class Listener {
   /// The entries that came while the stream was stalled.
   private var backlog: ArraySlice<StreamEntry> = []
 
+  /// Whether the `ListenerIndex` reads the ring for it. Its `position` and `number` are out of date meanwhile.
+  var isParked = false
+  /// Empty until it is parked for the first time.
+  private(set) var interests: Set<Interest> = []
+  var unindexedInterests: [Interest] = []
+
   package init(_ filter: StreamFilter, _ partitions: PartitionNumbers, at position: StreamPosition, after id: StreamID? = nil) {
     self.filter = filter
     self.partitions = partitions
@@ -68,7 +74,7 @@ package final class Listener {
   package func hasNews(_ ring: inout EventRing) -> Bool {
     time = max(time, ring.time)
     if waitingBytes > 0 { return true }
-    guard var number else { return false }
+    guard !isParked, var number else { return false }
     while number < ring.end, !isStalled {
       guard number >= ring.first else { return true }
       self.number = number + 1
@@ -87,8 +93,21 @@ package final class Listener {
     // The stream has already seen it, perhaps at another gateway, where the order of partitions was different.
     guard entry.next > position.next[entry.partition] else { return false }
     position.next[entry.partition] = entry.next
-    guard changes?.haveDeleted(entry) != true, filter.takes(entry), isFirst(entry) else { return false }
-    return send(entry)
+    guard changes?.haveDeleted(entry) != true else { return false }
+    let isWanted = filter.takes(entry)
+    if !interests.isEmpty, let event = entry.event { addInterests(filter.interests(addedBy: event)) }
+    return isWanted && isFirst(entry) && send(entry)
+  }
+
+  func addInterests(_ keys: [Interest]) {
+    for key in keys where interests.insert(key).inserted { unindexedInterests.append(key) }
+  }
+
+  /// Passes over entries that match none of its interests.
+  func skip(to number: Int, _ offsets: [Int64], time: Int64) {
+    self.number = number
+    self.time = max(self.time, time)
+    for partition in offsets.indices { position.next[partition] = max(position.next[partition], offsets[partition]) }
   }
 
   private func send(_ entry: StreamEntry) -> Bool {
@@ -112,6 +131,7 @@ package final class Listener {
     case .unknown: return sayGap()
     case .show:
       filter.subscriber.noteDelivery(of: event, now: time)
+      if !interests.isEmpty, filter.subscriber.authorBits != 0 { addInterests([.revisions]) }
       return send(event: filter.subscriber.getsRawRecord(of: event) ? entry.lines : entry.lines(after: facts.revision))
     }
   }

@@ -11,7 +11,7 @@ import Social
 ///
 /// One reader fills a ring for all streams. A stream only has a position in the ring, and takes events when its socket
 /// has space. So slow streams need no memory. If a stream is too far behind, it reads from the log until the ring has
-/// the rest.
+/// the rest. Idle streams are parked in a `ListenerIndex`.
 final class Streams: @unchecked Sendable {
   private let loop: EventLoop
   private let reader: SocialReader
@@ -22,6 +22,7 @@ final class Streams: @unchecked Sendable {
 
   private(set) var ring: EventRing
   private var open: [ObjectIdentifier: (listener: Listener, stream: PulledStream)] = [:]
+  private let index = ListenerIndex()
   private var replays: [ObjectIdentifier: Replay] = [:]
   /// Streams that wait for their turn to read from the log.
   private var waiting: [ObjectIdentifier] = []
@@ -72,7 +73,7 @@ final class Streams: @unchecked Sendable {
   /// The number of events that were sent to streams since the start.
   var sent: Int { open.values.reduce(sentBefore) { $0 + $1.listener.events } }
   /// The number of streams that are behind the ring.
-  var replayCount: Int { open.values.count { $0.listener.number == nil } }
+  var replayCount: Int { index.active.count { $0.number == nil } }
 
   // MARK: - Opening
 
@@ -145,7 +146,7 @@ final class Streams: @unchecked Sendable {
     completeRelations()
   }
 
-  private func doubts() -> [StreamEntry] { open.values.flatMap { $0.listener.doubts(&ring) } }
+  private func doubts() -> [StreamEntry] { index.active.flatMap { $0.doubts(&ring) } }
 
   private func completeRelations() {
     guard !uninformed.isEmpty, !isInforming else { return }
@@ -180,13 +181,18 @@ final class Streams: @unchecked Sendable {
     if start.hasGap { listener.sayGap() }
     if !isInformed { uninformed[id] = 0 }
     open[id] = (listener, stream)
+    index.add(listener)
     stream.next = { [unowned self, unowned listener] space in write(listener, to: space) }
-    stream.rested = { [unowned listener] in listener.sayPosition() }
+    stream.rested = { [unowned self, unowned listener] in
+      index.activate(listener, ring)
+      listener.sayPosition()
+    }
     stream.closed = { [unowned self] in forget(id) }
     if !listener.enter(ring) { replay(id) }
   }
 
   private func forget(_ id: ObjectIdentifier) {
+    if let listener = open[id]?.listener { index.remove(listener) }
     sentBefore += open.removeValue(forKey: id)?.listener.events ?? 0
     waiting.removeAll { $0 == id }
     uninformed[id] = nil
@@ -201,13 +207,18 @@ final class Streams: @unchecked Sendable {
     for event in events {
       switch event {
       case .began(let partition, let offset, let unread):
+        index.activateAll(ring)
         ring.began(partition, at: offset, unread: unread, now: now)
         for (listener, _) in open.values { listener.moveBack(partition, to: offset) }
       case .found(let partition, let offset): ring.found(partition, at: offset)
       case .read(let entry, _): ring.append(entry, now: now)
       }
     }
-    for (listener, stream) in open.values where stream.isResting && listener.hasNews(&ring) { stream.wake() }
+    let visited = index.dispatch(&ring)
+    for listener in visited.union(index.active) {
+      guard let stream = open[ObjectIdentifier(listener)]?.stream, stream.isResting else { continue }
+      if listener.hasNews(&ring) { stream.wake() } else { index.parkIfIdle(listener, ring) }
+    }
   }
 
   /// Otherwise a stream that resumes would get texts from the ring that the log no longer has.
@@ -220,7 +231,7 @@ final class Streams: @unchecked Sendable {
   func take(_ reports: [DeliveryReport]) { if marks.take(reports) { resume() } }
 
   /// Continues the streams that wait for a mark or a review.
-  func resume() { for (id, (listener, _)) in open where listener.isStalled { resume(id) } }
+  func resume() { for listener in index.active where listener.isStalled { resume(ObjectIdentifier(listener)) } }
 
   private func resume(_ id: ObjectIdentifier) {
     guard let (listener, stream) = open[id] else { return }
@@ -237,6 +248,8 @@ final class Streams: @unchecked Sendable {
       replay(id)
     } else if listener.number == nil {
       if replays[id] == nil { replay(id) } else { readMore(id) }
+    } else {
+      index.parkIfIdle(listener, ring)
     }
     return filled
   }

@@ -19,6 +19,7 @@ final class SimulatedDevice {
   private let results: LaggingResults
   private var expected: ExpectedStream
   private var listener: Listener?
+  private var index = ListenerIndex()
   private var lastID: String?
   /// How far the stream was judged.
   private var position = StreamPosition(next: Array(repeating: 0, count: numbers.count))
@@ -45,6 +46,8 @@ final class SimulatedDevice {
     listener.reviews?.mayHaveRestrictions = { [hasRestrictions] in hasRestrictions }
     expected.wasResumed = id != nil
     self.listener = listener
+    index = ListenerIndex()
+    index.add(listener)
     if listener.enter(ring) { return }
     for entry in try results.reader.replayed(unjudged.map { Self.entry($0.record, $0.partition) }) {
       _ = listener.take(entry)
@@ -67,6 +70,7 @@ final class SimulatedDevice {
   func read(_ ring: inout EventRing, _ answers: ExpectedAnswers, waitsForViews: Bool) throws {
     guard let listener else { return }
     listener.reviews?.forget()
+    _ = index.dispatch(&ring)
     var text = ""
     // An event needs one review before the timeline catches up, and one after.
     var reviewsLeft = 2 * unjudged.count + 10
@@ -77,12 +81,14 @@ final class SimulatedDevice {
       if listener.number == nil, !listener.isStalled { _ = listener.enter(ring) }
       text += drain(listener, &ring)
     } while listener.isStalled
+    index.activate(listener, ring)
     listener.sayPosition()
     text += drain(listener, &ring)
     if let problem = try judge(text, answers.asked(by: "\(user)"), mayHaveGap: !waitsForViews) {
       throw Broken(promise: "C7: in the \(isHome ? "home" : "public") stream of \(user), \(problem)")
     }
     position = listener.position
+    index.parkIfIdle(listener, ring)
   }
 
   private func review(_ listener: Listener, _ ring: inout EventRing, waitsForViews: Bool) throws {
