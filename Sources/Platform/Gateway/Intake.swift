@@ -173,7 +173,9 @@ final class Intake {
 
   private func admit(_ batch: Batch, began: Instant, _ responder: HTTPResponder) {
     // The rules come last, because much can happen while the app checks.
-    let applyRules = { [self] (batch: Batch) in judge(batch, began: began, responder) }
+    let applyRules = { [self] (batch: Batch) in
+      facts.refuseDeletedAccounts(in: batch) { [self] in judge($0, began: began, responder) }
+    }
     evidence.addEvidence(to: batch) { [textCheck] batch in
       if let textCheck { textCheck.check(batch, then: applyRules) } else { applyRules(batch) }
     }

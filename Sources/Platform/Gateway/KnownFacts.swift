@@ -11,7 +11,8 @@ import Visibility
 final class KnownFacts: @unchecked Sendable {
   private struct Stored: Sendable {
     var progress: [PartitionName: SocialReader.Progress]
-    var gone: Set<UserID>
+    /// Nil if they are too many.
+    var gone: Set<UserID>?
     var newestPosts: Set<PostID>
     var barriers: WriteGuard.Barriers
   }
@@ -19,13 +20,15 @@ final class KnownFacts: @unchecked Sendable {
   /// How long after the start a change of access waits for results that lack the records from before the start.
   private static let catchUpMilliseconds: Int64 = 8000
   private static let newestPostCount = 5000
-  /// With more blocks and deletions than this, the start loads only some, and every reaction is looked up.
-  private static let mostBarriers = 50_000
+  /// The start loads no table with so many rows. Each event that such a table may forbid is looked up instead.
+  private static let preloadLimit = 50_000
 
   private let loop: EventLoop
   /// A reader of its own, so that writes wait for no long query.
   private let reader: SocialReader
   private(set) var gone = DeletedAccounts()
+  /// Whether `gone` has only the deletions since the start.
+  private var lacksStoredGone = false
   /// Without the log these are the gateway's own, and its posts stand for themselves.
   private var shares = RecentShares()
   /// The last posts before the start. Reactions to them need no look-up, and so survive an outage of the results.
@@ -98,13 +101,15 @@ final class KnownFacts: @unchecked Sendable {
       // This takes long, and writes must not wait for it.
       let own = SocialReader(reader.place)
       return try? Stored(
-        progress: progress, gone: own.allGone(), newestPosts: Set(own.newestPosts(count: Self.newestPostCount)),
+        progress: progress, gone: own.isSmall(.deletedAccounts, limit: Self.preloadLimit) ? own.allGone() : nil,
+        newestPosts: Set(own.newestPosts(count: Self.newestPostCount)),
         barriers: Self.barriers(in: own))
     } then: { [self] stored in
       isLoading = false
       guard let stored else { return }
       loaded = stored.progress
-      gone.add(stored: stored.gone)
+      gone.add(stored: stored.gone ?? [])
+      lacksStoredGone = stored.gone == nil
       newestPosts = stored.newestPosts
       writeGuard.add(stored: stored.barriers)
     }
@@ -122,13 +127,13 @@ final class KnownFacts: @unchecked Sendable {
   }
 
   private static func barriers(in results: SocialReader) throws -> WriteGuard.Barriers {
-    var count = 0
-    var barriers = try results.reduceBarriers(into: WriteGuard.Barriers(), limit: mostBarriers) {
-      $0.add($1, $2)
-      count += 1
-    }
-    barriers.isComplete = count < mostBarriers
-    barriers = try results.reduceSanctioned(into: barriers) { $0.add(sanctioned: $1) }
+    var barriers = WriteGuard.Barriers()
+    barriers.isComplete = try results.isSmall(.barriers, limit: preloadLimit)
+    barriers.lacksSanctions = try !results.isSmall(.sanctions, limit: preloadLimit)
+    barriers.lacksRestrictions = try !results.isSmall(.restrictions, limit: preloadLimit)
+    if barriers.isComplete { barriers = try results.reduceBarriers(into: barriers) { $0.add($1, $2) } }
+    if !barriers.lacksSanctions { barriers = try results.reduceSanctioned(into: barriers) { $0.add(sanctioned: $1) } }
+    if barriers.lacksRestrictions { return barriers }
     return try results.reduceRestricting(into: barriers) { $0.add(restricting: $1) }
   }
 
@@ -166,6 +171,18 @@ final class KnownFacts: @unchecked Sendable {
 
   /// False only if nobody has one.
   func mayHaveRestrictions() -> Bool { !hasLoadedAll || writeGuard.hasRestrictions }
+
+  /// Refuses the events of deleted accounts that `gone` lacks. Consumers ignore those that pass during an outage.
+  func refuseDeletedAccounts(in batch: Batch, then done: @escaping (Batch) -> Void) {
+    guard lacksStoredGone else { return done(batch) }
+    loop.offload { [reader, users = Set(batch.accepted.map(\.initiator))] () -> Set<UserID> in
+      (try? reader.gone(Array(users))) ?? []
+    } then: { deleted in
+      var batch = batch
+      batch.refuse { $0.type != .accountDeleted && deleted.contains($0.initiator) ? .accountDeleted : nil }
+      done(batch)
+    }
+  }
 
   /// Refuses the events that the rules are known to forbid. Any others of this kind count for nobody.
   func applyRules(to batch: Batch, then done: @escaping (Batch) -> Void) {

@@ -19,6 +19,11 @@ struct WriteGuard: Sendable {
     fileprivate var hasRestrictions = false
     /// Whether it has all stored blocks and deletions.
     var isComplete = false
+    /// Whether the stored ones were too many to load, so that anybody may have one.
+    var lacksSanctions = false
+    var lacksRestrictions = false
+
+    fileprivate func mayBeSanctioned(_ user: UserID) -> Bool { lacksSanctions || keys.mayContain(.sanctioned(user)) }
 
     /// A user has deleted a post or the own account, or has blocked another user.
     mutating func add(_ user: UserID, _ target: Bond.Target) {
@@ -45,13 +50,13 @@ struct WriteGuard: Sendable {
     fileprivate func mayStop(_ event: Event) -> Bool {
       // These need the stored stamps. Likes and saves are too frequent for that; see `mayBeOutOfOrder`.
       if event.isLastWriterWins, event.type != .like, event.type != .bookmark { return true }
-      if event.needsGoodStanding, keys.mayContain(.sanctioned(event.initiator)) { return true }
+      if event.needsGoodStanding, mayBeSanctioned(event.initiator) { return true }
       if event.type == .comment, keys.mayContain(.blocked(event.user)) { return true }
       guard let post = Reaction(event, at: 0)?.post else { return false }
       if !isComplete { return true }
       // Any post may be a reply in a restricted thread.
       if hasRestrictions { return true }
-      return keys.mayContain(.sanctioned(post.author)) || keys.mayContain(.deleted(.post(post)))
+      return mayBeSanctioned(post.author) || keys.mayContain(.deleted(.post(post)))
         || keys.mayContain(.deleted(.user(post.author)))
         || keys.mayContain(.between(min(event.user, post.author), max(event.user, post.author)))
     }
@@ -69,14 +74,18 @@ struct WriteGuard: Sendable {
   mutating func add(stored: Barriers) {
     barriers.keys.formUnion(stored.keys)
     barriers.isComplete = stored.isComplete
-    if stored.hasRestrictions { barriers.hasRestrictions = true }
+    barriers.lacksSanctions = stored.lacksSanctions
+    barriers.lacksRestrictions = stored.lacksRestrictions
+    if stored.hasRestrictions || stored.lacksRestrictions { barriers.hasRestrictions = true }
   }
 
   var hasRestrictions: Bool { barriers.hasRestrictions }
 
-  func mayRestrict(_ user: UserID) -> Bool { barriers.keys.mayContain(.restricting(user)) }
+  func mayRestrict(_ user: UserID) -> Bool {
+    barriers.lacksRestrictions || barriers.keys.mayContain(.restricting(user))
+  }
 
-  func mayBeSanctioned(_ user: UserID) -> Bool { barriers.keys.mayContain(.sanctioned(user)) }
+  func mayBeSanctioned(_ user: UserID) -> Bool { barriers.mayBeSanctioned(user) }
 
   /// For an event that is in the log.
   mutating func note(_ event: Event, arrival: Int64) {

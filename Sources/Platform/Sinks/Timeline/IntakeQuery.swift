@@ -10,21 +10,47 @@ extension SocialReader {
     try view { view throws(DatabaseError) in try view.newestPosts(in: [0..<Int64.max], count: count) }
   }
 
-  /// Adds every deleted post or account and every blocked user to a summary, each with the user who did it. If it
-  /// adds `limit` or more, some may be missing.
+  /// What a starting gateway loads: with `allGone`, `reduceBarriers`, `reduceSanctioned` and `reduceRestricting`.
+  package enum Preload {
+    case deletedAccounts, barriers, sanctions, restrictions
+
+    fileprivate var sources: [String] {
+      switch self {
+      case .deletedAccounts: ["gone"]
+      case .barriers: ["amend", "gone", "bond INDEXED BY bond_blocker WHERE kind = \(bond: .block)"]
+      case .sanctions: ["sanction"]
+      case .restrictions: ["barrier", "reply_limit", "bond INDEXED BY bond_lock WHERE kind = \(bond: .lock)"]
+      }
+    }
+  }
+
+  /// Whether loading it reads fewer than `limit` rows of each table.
+  package func isSmall(_ preload: Preload, limit: Int) throws(DatabaseError) -> Bool {
+    try view { view throws(DatabaseError) in
+      for source in preload.sources {
+        let counts = try view.rows.all("SELECT count(*) FROM (SELECT 1 FROM \(source) LIMIT ?1) r", limit) {
+          Int($0.integer(0))
+        }
+        if counts.reduce(0, +) >= limit { return false }
+      }
+      return true
+    }
+  }
+
+  /// Adds every deleted post or account and every blocked user to a summary, each with the user who did it.
   public func reduceBarriers<Summary: Sendable>(
-    into initial: Summary, limit: Int = .max, _ add: (inout Summary, UserID, Bond.Target) -> Void
+    into initial: Summary, _ add: (inout Summary, UserID, Bond.Target) -> Void
   )
     throws(DatabaseError) -> Summary
   {
     try view { view throws(DatabaseError) in
       var summary = initial
-      try view.rows.scan("SELECT user, id FROM amend WHERE text IS NULL LIMIT \(limit)") { row in
+      try view.rows.scan("SELECT user, id FROM amend WHERE text IS NULL") { row in
         if let post = row.entry(0) { add(&summary, post.author, .post(post)) }
       }
-      try view.rows.scan("SELECT user FROM gone LIMIT \(limit)") { add(&summary, $0.user(0), .user($0.user(0))) }
+      try view.rows.scan("SELECT user FROM gone") { add(&summary, $0.user(0), .user($0.user(0))) }
       let blocks = "SELECT user, target FROM bond INDEXED BY bond_blocker WHERE kind = \(bond: .block)"
-      try view.rows.scan("\(blocks) LIMIT \(limit)") { row in
+      try view.rows.scan(blocks) { row in
         add(&summary, row.user(0), .user(row.user(1)))
       }
       return summary
