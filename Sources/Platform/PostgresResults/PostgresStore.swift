@@ -78,6 +78,10 @@ extension PostgresStore: ResultStore {
 
     var isRemote: Bool { true }
 
+    func interleave(_ count: Int, _ task: (Int, any SinkRows) throws(DatabaseError) -> Void) throws(DatabaseError) {
+      try LookUpBatcher(self).complete(count, task)
+    }
+
     func run(_ lookUps: [LookUp]) throws(DatabaseError) {
       let needed = lookUps.filter { !$0.keys.isEmpty }
       guard !needed.isEmpty else { return }

@@ -27,6 +27,10 @@ package struct Outbox {
   /// After so many failures in a row the receiver counts as away, and gets only one event in each `awayInterval`.
   package static let failuresUntilAway = 32
   package static let awayInterval: Int64 = 200
+  /// See `shouldLinger`.
+  private static let busyCount = 32
+  private static let batchCount = 256
+  private static let longestLinger: Int64 = 250
 
   private struct Entry {
     var event: Event
@@ -111,6 +115,15 @@ package struct Outbox {
   /// Whether `take` would return events if the results were current.
   package func hasWork(now: Int64) -> Bool {
     room(now: now) > 0 && (!fresh.isEmpty || resting.first?.dueAt ?? now < now)
+  }
+
+  /// Whether to wait for a larger batch, which needs no more statements than a small one. Only a busy outbox waits.
+  package func shouldLinger(horizon: Int64, now: Int64) -> Bool {
+    guard fresh.count + underWay.count >= Self.busyCount, now - takenAt < Self.longestLinger,
+      window.limit(now: now) >= Self.batchCount, failuresInARow == 0
+    else { return false }
+    guard room(now: now) >= Self.batchCount, let last = fresh.dropFirst(Self.batchCount - 1).first else { return true }
+    return last.dueAt >= horizon
   }
 
   private func room(now: Int64) -> Int {

@@ -30,6 +30,8 @@ private enum Cause {
   case mention(PostID, key: String, by: EventID)
   case decision(EventID)
   case acceptance(EventID)
+
+  var key: String? { if case .mention(_, let key, _) = self { key } else { nil } }
 }
 
 extension FeedReader {
@@ -40,19 +42,45 @@ extension FeedReader {
       try results.view { view throws(DatabaseError) in
         var found = [[OutgoingNotice]](repeating: [], count: events.count)
         let causes = try Self.causes(of: events, rows, view)
-        let recipients = causes.keys.sorted()
-        let absences = try view.absences(among: recipients)
-        for user in recipients where absences[user] != .deleted {
-          let own = causes[user] ?? []
-          let feed = Feed(view: view, viewer: try view.viewer(user).viewer, follows: [], cleared: nil)
-          let inbox = Inbox(user: user, rows: rows, feed: feed, hasDecisions: true)
-          for case (let place, let notice?) in zip(own.map(\.place), try inbox.outgoing(own.map(\.cause))) {
+        let absences = try view.absences(among: causes.keys.sorted())
+        let recipients = causes.keys.sorted().filter { absences[$0] != .deleted }
+        let own = recipients.map { causes[$0] ?? [] }
+        let notices = try Self.notices(for: recipients, causes: own.map { $0.map(\.cause) }, rows, view)
+        for (number, user) in recipients.enumerated() {
+          for case (let place, let notice?) in zip(own[number].map(\.place), notices[number]) {
             // A post may have the user's handle and id.
             if found[place].last?.recipient != user { found[place].append(notice) }
           }
         }
         return found
       }
+    }
+  }
+
+  /// The notification for each cause of each recipient. Nil if the inbox does not show it. All recipients take each step
+  /// together, so the number of statements does not grow with theirs.
+  private static func notices(for recipients: [UserID], causes: [[Cause]], _ rows: InboxView, _ view: TimelineView)
+    throws(DatabaseError) -> [[OutgoingNotice?]]
+  {
+    let count = recipients.count
+    let viewers = try view.interleave(count) { number, view throws(DatabaseError) in
+      try view.viewer(recipients[number]).viewer
+    }
+    func inbox(_ number: Int, _ view: TimelineView) -> Inbox {
+      let feed = Feed(view: view, viewer: viewers[number], follows: [], cleared: nil)
+      return Inbox(user: recipients[number], rows: rows, feed: feed, hasDecisions: true)
+    }
+    let candidates = try view.interleave(count) { number, view throws(DatabaseError) in
+      try inbox(number, view).candidates(for: causes[number])
+    }
+    let comments = Array(try view.stored(candidates.joined().compactMap { $0?.comment }).values)
+    let around = try view.relations(for: [], deletionsOf: [], comments: comments)
+    let barred = Set(comments.filter { !around.admits($0) }.map(\.post))
+    let shown = try view.interleave(count) { number, view throws(DatabaseError) in
+      try inbox(number, view).sendable(candidates[number], keys: causes[number].compactMap(\.key), without: barred)
+    }
+    return try view.interleave(count) { number, view throws(DatabaseError) in
+      try inbox(number, view).addingActors(to: shown[number])
     }
   }
 
@@ -90,35 +118,54 @@ extension FeedReader {
 }
 
 extension Inbox {
-  /// The notification for each cause. Nil if the inbox does not show it.
-  fileprivate func outgoing(_ causes: [Cause]) throws(DatabaseError) -> [OutgoingNotice?] {
-    var groups: [Group: Sum] = [:]
-    for case .reaction(let group, let told) in causes { groups[group] = (1, told.id) }
-    var keys: [String] = []
-    for case .mention(_, let key, _) in causes { keys.append(key) }
-    var barred = try barredReactions(in: Array(groups))
-    for case .reaction(let group, let told) in causes { try barPrivateShares(in: [group], [[told]], &barred) }
-    let keyEnds = keys.isEmpty ? [:] : try feed.view.mentionKeys(of: user)
-
-    var candidates: [(place: Int, notice: Notice)] = []
-    for (place, cause) in causes.enumerated() {
-      if let notice = try candidate(for: cause, barred, keyEnds: keyEnds) { candidates.append((place, notice)) }
+  fileprivate func candidates(for causes: [Cause]) throws(DatabaseError) -> [Notice?] {
+    var reactions: [(group: Group, told: InboxView.Told)] = []
+    for case .reaction(let group, let told) in causes { reactions.append((group, told)) }
+    let follows = reactions.filter { $0.group.kind == .follow }.map { $0.told.reaction }
+    var barred = BarredReactions(ids: try feed.view.withheld(from: reactions.map { $0.group.about }))
+    var ties = Relations()
+    if !follows.isEmpty, feed.viewer.isLocked {
+      ties = try feed.view.ties(for: follows)
+    } else if !follows.isEmpty {
+      let removed = try feed.view.removedFollowers(of: user).map { PostID(author: $0, id: TimelineView.idOfBonds) }
+      barred.ids[.user(user), default: []].formUnion(removed)
     }
-    let shown = try visible(candidates.map(\.notice), keys: keys)
-    let people = try feed.people(Set(shown.compactMap { $0?.names.first }).sorted(), withBio: false)
-    var found = [OutgoingNotice?](repeating: nil, count: causes.count)
-    for case (let place, let notice?) in zip(candidates.map(\.place), shown) {
+    try barPrivateShares(in: reactions.map { $0.group }, reactions.map { [$0.told] }, &barred)
+    let keyEnds = causes.allSatisfy { $0.key == nil } ? [:] : try feed.view.mentionKeys(of: user)
+    var found: [Notice?] = []
+    for cause in causes { found.append(try candidate(for: cause, barred, ties, keyEnds: keyEnds)) }
+    return found
+  }
+
+  fileprivate func sendable(_ candidates: [Notice?], keys: [String], without barredComments: Set<PostID>)
+    throws(DatabaseError) -> [Notice?]
+  {
+    var open: [(place: Int, notice: Notice)] = []
+    for case (let place, let notice?) in candidates.enumerated() {
+      if let comment = notice.comment, barredComments.contains(comment) { continue }
+      open.append((place, notice))
+    }
+    var found = [Notice?](repeating: nil, count: candidates.count)
+    for case (let place, let notice?) in zip(open.map(\.place), try visible(open.map(\.notice), keys: keys)) {
       // The inbox may show a reaction to a post that it does not know yet. A sent one could not be taken back.
       if notice.post != nil, notice.terms == nil, notice.quoted == nil { continue }
-      let actor = people.first { $0.user == notice.names.first }
-      if actor == nil, notice.terms == nil { continue }
-      found[place] = OutgoingNotice(recipient: user, notice: notice, actor: actor)
+      found[place] = notice
     }
     return found
   }
 
-  private func candidate(for cause: Cause, _ barred: BarredReactions, keyEnds: [String: Int64]) throws(DatabaseError)
-    -> Notice?
+  fileprivate func addingActors(to notices: [Notice?]) throws(DatabaseError) -> [OutgoingNotice?] {
+    let people = try feed.people(Set(notices.compactMap { $0?.names.first }).sorted(), withBio: false)
+    return notices.map { notice -> OutgoingNotice? in
+      guard let notice else { return nil }
+      let actor = people.first { $0.user == notice.names.first }
+      if actor == nil, notice.terms == nil { return nil }
+      return OutgoingNotice(recipient: user, notice: notice, actor: actor)
+    }
+  }
+
+  private func candidate(for cause: Cause, _ barred: BarredReactions, _ ties: Relations, keyEnds: [String: Int64])
+    throws(DatabaseError) -> Notice?
   {
     switch cause {
     case .reaction(let group, let told):
@@ -127,7 +174,6 @@ extension Inbox {
       guard isHeeded, !barred.contains(told, in: group) else { return nil }
       var kind = group.kind
       if kind == .follow, feed.viewer.isLocked {
-        let ties = try feed.view.ties(for: [told.reaction])
         if ties.isStillRequest(told.reaction) { kind = .followRequest }
         guard kind == .followRequest || ties.isAcceptedFollower(told.reaction.user, of: user) else { return nil }
       }

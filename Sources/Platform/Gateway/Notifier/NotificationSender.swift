@@ -151,13 +151,14 @@ final class NotificationSender {
   // MARK: - The webhook
 
   private func sendDueEvents() {
-    guard outbox.hasWork(now: now) else { return }
+    guard outbox.hasWork(now: now), !outbox.shouldLinger(horizon: now, now: now) else { return }
     var due: [(ticket: Outbox.Ticket, event: Event)] = []
     do throws(DatabaseError) {
       guard let horizon = try source.horizon() else {
         report.failure = "the results of timeline or notifications are behind, or a partition has no leader"
         return
       }
+      if outbox.shouldLinger(horizon: horizon, now: now) { return }
       due = outbox.take(horizon: horizon, now: now)
       if !due.isEmpty, let notices = try source.notices(of: due.map(\.event), horizon: horizon) {
         return calls.add(zip(due, notices).flatMap { makeCalls(for: $1, ticket: $0.ticket) })

@@ -17,6 +17,9 @@ package protocol SinkRows {
     throws(DatabaseError)
   /// Runs several in one round trip.
   func run(_ lookUps: [LookUp]) throws(DatabaseError)
+  /// Runs `count` independent tasks. A remote store merges their look-ups, and may abort and repeat a task for this. So
+  /// a task must have no effect before its last look-up.
+  func interleave(_ count: Int, _ task: (Int, any SinkRows) throws(DatabaseError) -> Void) throws(DatabaseError)
 
   /// Whether a round trip costs more than some needless look-ups.
   var isRemote: Bool { get }
@@ -37,7 +40,7 @@ package struct LookUp {
   package let isOwn: Bool
   package let row: (Int, any ResultRow) -> Void
 
-  init(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, row: @escaping (Int, any ResultRow) -> Void) {
+  package init(_ sql: String, _ keys: [[any QueryValue]], isOwn: Bool, row: @escaping (Int, any ResultRow) -> Void) {
     self.sql = sql
     self.keys = keys
     self.isOwn = isOwn
@@ -46,6 +49,12 @@ package struct LookUp {
 }
 
 extension SinkRows {
+  package func interleave(_ count: Int, _ task: (Int, any SinkRows) throws(DatabaseError) -> Void)
+    throws(DatabaseError)
+  {
+    for number in 0..<count { try task(number, self) }
+  }
+
   /// Reads rows of the user in the first parameter.
   func own<Value>(_ sql: String, _ key: any QueryValue..., read: (any ResultRow) -> Value?) throws(DatabaseError)
     -> [Value]

@@ -33,6 +33,17 @@ package struct TimelineView {
     FROM post_row WHERE user = ?1 AND id = ?2
     """
 
+  /// The results of `count` tasks that share their statements. See `SinkRows.interleave`.
+  package func interleave<Value>(_ count: Int, _ task: (Int, TimelineView) throws(DatabaseError) -> Value)
+    throws(DatabaseError) -> [Value]
+  {
+    var values = [Value?](repeating: nil, count: count)
+    try rows.interleave(count) { number, shared throws(DatabaseError) in
+      values[number] = try task(number, TimelineView(rows: shared, threadMemory: threadMemory, pardoned: pardoned))
+    }
+    return values.compactMap { $0 }
+  }
+
   /// Posts, comments and shares. Those that were deleted or have not arrived yet are missing.
   package func stored(_ ids: [PostID]) throws(DatabaseError) -> [PostID: PostFacts] {
     let keys = Array(Set(ids))
