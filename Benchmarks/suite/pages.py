@@ -35,6 +35,10 @@ PAUSES = {
 }
 
 
+def section(report: StoredReport) -> str:
+    return "million" if report.benchmark == "scale" else report.benchmark
+
+
 def shown(report: StoredReport) -> str:
     commit = "" if report.commit == "unknown" else f", commit {report.commit}"
     parts = [f"`{report.command}`, release {report.release}{commit}, {report.build} build:"]
@@ -73,8 +77,9 @@ def headlines(stored: list[StoredReport]) -> str:
 def projected(stored: list[StoredReport]) -> str:
     """It uses the rounded figures of the newest report, so that everybody can repeat the computation."""
     for report in stored:
-        if report.benchmark == "scale":
-            return projection.markdown({name: float(row[0].replace(",", "")) for name, row in report.rows.items()})
+        if section(report) == "million":
+            measured = {name: float(row[0].replace(",", "")) for name, row in report.rows.items()}
+            return f"From `{report.command}`, release {report.release}:\n\n{projection.markdown(measured)}"
     return ""
 
 
@@ -87,8 +92,8 @@ def renewed(page: str, stored: list[StoredReport]) -> str:
         if name == "projection":
             return projected(stored)
         if name == "others":
-            return "\n\n".join(shown(report) for report in stored if report.benchmark not in names)
-        return "\n\n".join(shown(report) for report in stored if report.benchmark == name)
+            return "\n\n".join(shown(report) for report in stored if section(report) not in names)
+        return "\n\n".join(shown(report) for report in stored if section(report) == name)
 
     return PART.sub(lambda part: part[1] + (f"\n{text}\n\n" if (text := content(part[2])) else ""), page)
 

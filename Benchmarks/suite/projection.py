@@ -1,4 +1,4 @@
-"""Computes the table in docs/internals/growth.md from the measurements of scale.py and that page's assumptions."""
+"""Computes the table in docs/internals/growth.md from the measurements of `million` and that page's assumptions."""
 
 import math
 
@@ -14,21 +14,59 @@ RESULT_BYTES = "the consumers' results that do not expire, bytes"
 BROKERS_TIME = "CPU time of the three brokers, µs"
 GATEWAY_TIME = "CPU time of the gateway, µs"
 CONSUMERS_TIME = "CPU time of the five consumers, µs"
+DATABASE_TIME = "CPU time of the database, µs"
 
-EVENTS_OF_A_USER_A_DAY = 100
+EVENTS_OF_A_USER_A_DAY = 10
+READS_OF_A_USER_A_DAY = {"a timeline": 10, "another read": 10}
 PEAK_TO_MEAN = 3
 COPIES = 3
 RETENTION_DAYS = 7
 BROKER_TERABYTES = 12
-CONSUMER_TERABYTES = 10
+DATABASE_TERABYTES = 16
+DATABASE_CORES = 64
+DATABASE_YEARS = 2
 
 HEAD = "computed"
-USERS = {"1 million users": 10**6, "100 million users": 10**8}
+USERS = {"1 million users": 10**6, "10 million users": 10**7, "100 million users": 10**8}
+
+
+def read_time(kind: str, part: str) -> str:
+    return f"{kind}: CPU time of the {part}, µs"
+
+
+def peak_rate(users: int, each_day: int = EVENTS_OF_A_USER_A_DAY) -> float:
+    return PEAK_TO_MEAN * users * each_day / 86_400
+
+
+def cores(measured: Measured, users: int) -> dict[str, float]:
+    """Only for the parts that were measured."""
+    writes = {"broker": BROKERS_TIME, "gateway": GATEWAY_TIME, "consumer": CONSUMERS_TIME, "database": DATABASE_TIME}
+    found = {
+        f"peak {part} cores for writes": peak_rate(users) * measured[name] / 1e6
+        for part, name in writes.items()
+        if name in measured
+    }
+    for part in ("gateway", "database"):
+        rates = {read_time(kind, part): peak_rate(users, count) for kind, count in READS_OF_A_USER_A_DAY.items()}
+        if rates.keys() <= measured.keys():
+            found[f"peak {part} cores for reads"] = sum(rate * measured[name] / 1e6 for name, rate in rates.items())
+    return found
+
+
+def limits(measured: Measured) -> dict[str, float]:
+    """The millions of users at which one database server is exhausted."""
+    terabytes = DATABASE_YEARS * needs(measured, 10**6)["materialized views, TB a year"]
+    used = sum(count for name, count in cores(measured, 10**6).items() if "database" in name)
+    shares = {
+        f"{DATABASE_TERABYTES} TB, after {DATABASE_YEARS} years": terabytes / DATABASE_TERABYTES,
+        f"{DATABASE_CORES} cores, without read replicas": used / DATABASE_CORES,
+    }
+    return {name: 1 / share for name, share in shares.items() if share > 0}
 
 
 def needs(measured: Measured, users: int) -> dict[str, float]:
     daily = users * EVENTS_OF_A_USER_A_DAY
-    peak = PEAK_TO_MEAN * daily / 86_400
+    peak = peak_rate(users)
     action_bytes = measured[ACTIONS_SHARE] * measured[ACTION_BYTES]
     other_bytes = (1 - measured[ACTIONS_SHARE]) * measured[OTHER_BYTES]
     actions = COPIES * 365 * daily * action_bytes / 1e12
@@ -38,14 +76,11 @@ def needs(measured: Measured, users: int) -> dict[str, float]:
     return {
         "peak events/s": peak,
         "peak write throughput, MB/s": peak * (action_bytes + other_bytes) / 1e6,
-        "peak broker cores": peak * measured[BROKERS_TIME] / 1e6,
-        "peak gateway cores": peak * measured[GATEWAY_TIME] / 1e6,
-        "peak consumer cores": peak * measured[CONSUMERS_TIME] / 1e6,
+        **cores(measured, users),
         "`user-actions`, kept forever, three replicas, TB a year": actions,
         f"the other topics, kept {RETENTION_DAYS} days, three replicas, TB": others,
         "materialized views, TB a year": results,
         f"brokers of {BROKER_TERABYTES} TB, after a year": brokers,
-        f"database machines of {CONSUMER_TERABYTES} TB, after a year": math.ceil(results / CONSUMER_TERABYTES),
     }
 
 
@@ -57,4 +92,6 @@ def roughly(value: float) -> str:
 
 def markdown(measured: Measured) -> str:
     columns = [needs(measured, users) for users in USERS.values()]
-    return table([(HEAD, *USERS), *((name, *(roughly(column[name]) for column in columns)) for name in columns[0])])
+    rows = [(name, *(roughly(column[name]) for column in columns)) for name in columns[0]]
+    ends = [(name, roughly(users)) for name, users in limits(measured).items()]
+    return table([(HEAD, *USERS), *rows]) + "\n\n" + table([("limit of one database server", "million users"), *ends])

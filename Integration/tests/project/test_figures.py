@@ -13,6 +13,7 @@ from support.measurement.report import Report
 sys.path.append(str(ROOT / "Benchmarks"))
 
 from suite import check, jit, pages, projection, reports, validity  # noqa: E402
+from suite.million.writers import count_missing  # noqa: E402
 
 OPTIMIZED = "streamsocial 0.5.0+1a2b3c4d.optimized\n"
 
@@ -148,9 +149,16 @@ def test_figures_of_a_tiny_run_or_of_another_build_are_not_stored(option: str) -
 
 
 def test_the_projection_multiplies_an_event_by_the_users() -> None:
-    """A million users cause 100 million events a day. Each has 100 bytes, in three replicas."""
+    """A million users cause 10 million events a day. Each has 100 bytes, in three replicas."""
     names = (projection.ACTION_BYTES, projection.OTHER_BYTES, projection.RESULT_BYTES)
     times = (projection.BROKERS_TIME, projection.GATEWAY_TIME, projection.CONSUMERS_TIME)
     needs = projection.needs(dict.fromkeys(names + times, 100) | {projection.ACTIONS_SHARE: 1}, 10**6)
-    assert needs["`user-actions`, kept forever, three replicas, TB a year"] == pytest.approx(10.95)
-    assert needs["peak broker cores"] == pytest.approx(0.347, abs=0.001)
+    assert needs["`user-actions`, kept forever, three replicas, TB a year"] == pytest.approx(1.095)
+    assert needs["peak broker cores for writes"] == pytest.approx(0.0347, abs=0.0001)
+
+
+def test_a_lost_moved_or_changed_event_fails_the_benchmark() -> None:
+    acknowledged = [("posts-0@7", '{"id":1,"text":"a"}')]
+    assert count_missing(acknowledged, ['posts-0@7 {"id":1,"text":"a","stamp":5}']) == 0
+    for log in ([], ['posts-0@8 {"id":1,"text":"a"}'], ['posts-0@7 {"id":1,"text":"b"}']):
+        assert count_missing(acknowledged, log) == 1
