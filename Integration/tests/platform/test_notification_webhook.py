@@ -279,6 +279,30 @@ def test_machines_on_postgres_share_the_work_and_take_it_over(start_cluster, rec
         assert app.news() == [("ada", "follow", user) for user in range(1, 49)]
 
 
+def test_a_backlog_on_postgres_takes_less_than_a_statement_for_each_notification(start_cluster, receiver):
+    settings = "-F -c shared_preload_libraries=pg_stat_statements"
+    with contextlib.closing(Postgres(free_port(), settings=settings)) as server:
+        options = [*receiver.options, "--database", address(server.port)]
+        app = App(start_cluster(brokers=1, platform=True, options=options), receiver)
+        until(lambda: app.sender()["state"] == "sending", 120, "the sender has its partitions")
+        authors = [f"author{number}" for number in range(100)]
+        posts = [answer["post_id"] for answer in app.gateway.post(*(post(author, "Hello") for author in authors))]
+        app.gateway.post(*(bond("mute", author, "bob") for author in authors[::2]), {"type": "lock", "user_id": "shy"})
+        app.finish()
+        events, expected = [bond("follow", "cy", "shy")], [("shy", "follow_request", "cy")]
+        for author, about in zip(authors, posts, strict=True):
+            events += [reaction("like", "bob", about), reaction("comment", "cy", about, text="Hi")]
+            events += [reaction("share", user, about) for user in ("cy", "shy")]
+            events += [bond("follow", "cy", author), post("cy", f"Meet @{author}")]
+            expected += [(author, kind, "cy") for kind in ("comment", "share", "follow", "mention")]
+        expected += [(author, "like", "bob") for author in authors[1::2]]
+        server.sql("CREATE EXTENSION pg_stat_statements; SELECT pg_stat_statements_reset()")
+        app.gateway.post(*events)
+        assert app.news() == sorted(expected)
+        look_ups = server.sql("SELECT sum(calls) FROM pg_stat_statements WHERE query LIKE 'SELECT found.%'")
+        assert int(look_ups) < len(expected)
+
+
 def test_wrong_options_are_refused_before_anything_starts(receiver, tmp_path):
     receiver.secret_file.write_text("whsec_c2hvcnQ=\n")
     for words, advice in [
