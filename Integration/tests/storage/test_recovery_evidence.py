@@ -41,3 +41,12 @@ def test_a_new_cluster_ignores_the_hidden_files_of_an_emptied_directory(start_cl
         (logs / name).write_bytes(content)
     cluster.up()
     assert cluster.status()["data_loss"] == []
+
+
+@pytest.mark.long
+def test_unclean_elections_wait_for_a_starting_cluster(start_cluster):
+    cluster = start_cluster(properties=["broker.session.timeout.ms=5000"], tolerates_loss=True)
+    cluster.create_topic("posts", 6, 3, [("unclean.leader.election.enable", "true")])
+    cluster.family.end()
+    cluster.up()
+    assert cluster.status()["data_loss"] == []

@@ -42,7 +42,7 @@ extension ActiveController {
     guard let known else { return nil }
     var builder = PartitionChangeBuilder(
       id, before, minInSyncReplicas: known.minInSyncReplicas, elrEnabled: elrEnabled)
-    if known.allowsUnclean { builder.election = .unclean }
+    if known.allowsUnclean, !defersUncleanElection(of: before) { builder.election = .unclean }
     let heard = logEnds(of: id, before)
     builder.lastResort = lastResort(id, before, heard)
     builder.byLogEnd = heard

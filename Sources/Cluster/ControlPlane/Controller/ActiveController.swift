@@ -59,6 +59,7 @@ public struct ActiveController: Sendable {
   /// The comparisons of logs of partitions without ISR and ELR, and the earliest deadline of a last known leader.
   var comparisons: [TopicIDPartition: LogComparison] = [:]
   var comparisonsDue = Instant.distantFuture
+  var startupGrace: StartupGrace?
   /// The operator's request that is not finished yet.
   var unfinished: (any UnfinishedRequest)?
   /// Operators' requests that came after it. They keep their order.
@@ -99,6 +100,7 @@ public struct ActiveController: Sendable {
 
   mutating func start(unreachable: [BrokerID], at now: Instant, into effects: inout [ControllerEffect]) {
     let earlierEnd = image.offset + 1
+    beginStartupGrace(at: now)
     if image.features.isEmpty {
       append(configuration.bootstrapFeatures.map { .featureLevel($0.name, $0.level) }, at: now, into: &effects)
     }
@@ -256,6 +258,7 @@ public struct ActiveController: Sendable {
   var nextDeadline: Instant {
     if hasBacklogDue || hasOpenRequests { return .zero }
     var deadline = min(noOpDue, comparisonsDue, held.nextDeadline, balancer.dueAt)
+    if let startupGrace { deadline = min(deadline, startupGrace.deadline) }
     if let rebalanceAt { deadline = min(deadline, rebalanceAt) }
     for session in sessions.values { deadline = min(deadline, session.lastContact + configuration.sessionTimeout) }
     return deadline
@@ -274,6 +277,7 @@ public struct ActiveController: Sendable {
       continueRequests(at: now, into: &effects)
     }
     endComparisons(at: now, into: &effects)
+    endStartupGrace(at: now, into: &effects)
     if let due = rebalanceAt, now >= due { rebalance(at: now, into: &effects) }
     if now >= balancer.dueAt, !hasBacklogDue { balance(at: now, into: &effects) }
     if now >= noOpDue { append([.noOp(NoOpRecord())], at: now, into: &effects) }
