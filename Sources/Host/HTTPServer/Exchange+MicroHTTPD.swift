@@ -52,8 +52,8 @@ func queue(
       if let held { Unmanaged<HeldStream>.fromOpaque(held).release() }
     })
   if response == nil { held.release() }
-  let headers =
-    [("Content-Type", "text/event-stream"), ("Cache-Control", "no-store"), ("X-Accel-Buffering", "no")] + headers
+  let own = (stream as? PaddedResponse)?.headers ?? [("Content-Type", "text/event-stream")]
+  let headers = own + [("Cache-Control", "no-store"), ("X-Accel-Buffering", "no")] + headers
   return queue(response, status: 200, headers: headers, on: connection)
 }
 

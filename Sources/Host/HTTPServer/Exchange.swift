@@ -183,16 +183,21 @@ final class Exchange {
     case .response(var response):
       // The library keeps a copy until the client has received it.
       self.answer = nil
-      if !server.hasRoom(forAnswer: response.body.count) { response = Self.busy }
-      answerBytes = response.body.count
-      server.answerBytes += answerBytes
-      visit.answers(answerBytes, now: server.loop.wokenAt)
+      reserveRoom(for: &response)
       response.headers += sharingHeaders
       // The server is stopping. The client must open a new connection for its next request.
       if server.isFinishing { response.headers.append(("Connection", "close")) }
       return queue(response, on: connection)
     case .stream(let stream): return queue(stream, headers: sharingHeaders, on: connection)
     }
+  }
+
+  /// Counts the response's memory, and starts the client's deadline for receiving it.
+  private func reserveRoom(for response: inout HTTPResponse) {
+    if !server.hasRoom(forAnswer: response.body.count) { response = Self.busy }
+    answerBytes = response.body.count
+    server.answerBytes += answerBytes
+    visit.answers(answerBytes, now: server.loop.wokenAt)
   }
 
   func suspend() -> MHD_Result {
@@ -222,9 +227,10 @@ final class Exchange {
     answer = nil
   }
 
-  /// A stream may last longer than its token is valid.
+  /// An event stream may last longer than its token is valid.
   func endStreamIfRefused() {
     guard case .stream(let stream) = answer, let head, server.access.refusal(of: head) != nil else { return }
+    if stream is PaddedResponse { return }
     stream.ended()
     resume()
   }
@@ -234,6 +240,13 @@ final class Exchange {
   /// Sets the answer, unless there already is one. Returns whether it was set.
   @discardableResult
   func take(_ answer: Answer) -> Bool {
+    if case .stream(let stream) = self.answer, let padded = stream as? PaddedResponse, padded.awaitsBody,
+      case .response(var response) = answer
+    {
+      reserveRoom(for: &response)
+      padded.complete(with: response)
+      return true
+    }
     guard self.answer == nil, phase == .handling else { return false }
     self.answer = answer
     resume()

@@ -46,6 +46,13 @@ public final class HTTPResponder: @unchecked Sendable {
     open { PulledStream($0, retryMilliseconds: retryMilliseconds) }
   }
 
+  /// Sends status 200 and these headers now, and then spaces until `respond` supplies the body. If that response is an
+  /// error, the transfer is aborted. Call it only on the loop's thread, before `respond`.
+  package func startPadding(headers: [(name: String, value: String)], disconnected: @escaping () -> Void) {
+    let padded = PaddedResponse(exchange, headers: headers, disconnected: disconnected)
+    if exchange.take(.stream(padded)) { exchange.server.opened(padded) } else { disconnected() }
+  }
+
   private func open<Stream: ResponseStream>(_ make: (Exchange) -> Stream) -> Stream? {
     wasUsed.withLock { $0 = true }
     let server = exchange.server

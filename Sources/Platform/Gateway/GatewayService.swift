@@ -96,7 +96,7 @@ final class GatewayService: @unchecked Sendable {
       answers.counts = counts
       notifier?.start(counts)
       probe.cluster = (producer, counts)
-      copies = UserCopies(servers: bootstrapServers, counts, reader) { [loop] in loop.submit($0) }
+      copies = UserCopies(loop, servers: bootstrapServers, counts, reader)
       timekeeper = Timekeeper(loop, reader, producer, counts)
       let evidence = EvidenceCollector(loop, reader, counts) { [answers] partition, progress, time in
         answers.freshness.isComplete(partition, next: progress?.next ?? 0, at: time)

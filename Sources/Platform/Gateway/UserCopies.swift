@@ -1,36 +1,40 @@
 import BrokerLogs
 import Database
+import EventLoop
 import Feeds
 import HTTPServer
 import JSON
 import KafkaClient
+import Machine
 import Primitives
 import Sinks
 import Social
 
 /// Answers `GET /v1/users/{user}/export`: everything about a user as JSON lines. It runs on the loop's thread.
 ///
-/// Each answer reads the user's whole partition. So they are made one at a time, and each user has one place in the
-/// queue.
+/// All exports share one scan of the log. A slow one starts its response early, so that the connection is never idle.
 final class UserCopies: @unchecked Sendable {
-  private let servers: String
+  private let loop: EventLoop
   private let reader: SocialReader
-  private let submit: @Sendable (@escaping @Sendable () -> Void) -> Void
-  private var waiting: [(user: UserID, responder: HTTPResponder)] = []
-  private let counts: PartitionCounts
+  private let scanner: ExportScanner
+  private var exports: [UserID: (responder: HTTPResponder, timer: any Timer)] = [:]
+  /// Exports whose scan has ended, and that wait for a thread to add the results.
+  private var scanned: [(user: UserID, records: Result<UserRecords, any Error>)] = []
+  private var busyThreads = 0
 
-  private static let longestQueue = 16
+  private static let maximumExports = 256
+  private static let maximumThreads = 3
   private static let maximumBytes = 256 << 20
+  /// Until then, a failure gets its own HTTP status.
+  private static let longestSilence = TimeSpan.seconds(5)
+  private static let headers: [(name: String, value: String)] = [
+    ("Content-Type", "application/x-ndjson"), ("Content-Disposition", "attachment; filename=\"export.jsonl\""),
+  ]
 
-  /// `submit` brings work to the loop's thread.
-  init(
-    servers: String, _ counts: PartitionCounts, _ reader: SocialReader,
-    submit: @escaping @Sendable (@escaping @Sendable () -> Void) -> Void
-  ) {
-    self.servers = servers
-    self.counts = counts
+  init(_ loop: EventLoop, servers: String, _ counts: PartitionCounts, _ reader: SocialReader) {
+    self.loop = loop
     self.reader = reader
-    self.submit = submit
+    scanner = ExportScanner(servers: servers, counts: counts, maximumBytes: Self.maximumBytes)
   }
 
   func answer(_ request: HTTPRequest, _ responder: HTTPResponder) {
@@ -38,39 +42,53 @@ final class UserCopies: @unchecked Sendable {
       let user = try Parameters(request: request).user()
       let caller = Caller(request.user)
       guard caller.mayAct(as: user) else { throw Refusal.forbidden("user", to: caller) }
-      guard waiting.count < Self.longestQueue, !waiting.contains(where: { $0.user == user }) else {
-        throw Refusal.busy("other exports are being made")
-      }
-      waiting.append((user, responder))
-      if waiting.count == 1 { makeNext() }
+      guard exports[user] == nil else { throw Refusal.busy("an export of this user is in progress") }
+      guard exports.count < Self.maximumExports else { throw Refusal.busy("too many exports are in progress") }
+      start(user, responder)
     } catch { responder.respond(error.response) }
   }
 
-  private func makeNext() {
-    guard let (user, responder) = waiting.first else { return }
+  private func start(_ user: UserID, _ responder: HTTPResponder) {
+    let cancellation = Flag()
+    let timer = loop.timer { responder.startPadding(headers: Self.headers) { cancellation.raise() } }
+    timer.start(after: Self.longestSilence)
+    exports[user] = (responder, timer)
+    let request = ExportScanner.Request(user, cancellation: cancellation) { [self] records in
+      loop.submit { [self] in
+        scanned.append((user, records))
+        finishNext()
+      }
+    }
+    scanner.submit(request)
+  }
+
+  private func finishNext() {
+    guard busyThreads < Self.maximumThreads, !scanned.isEmpty else { return }
+    let (user, records) = scanned.removeFirst()
+    busyThreads += 1
     WorkerThread.start(givesWay: true) { [self] in
-      let response = response(for: user)
-      submit { [self] in
-        waiting.removeFirst()
-        responder.respond(response)
-        makeNext()
+      let response = response(for: user, records)
+      loop.submit { [self] in
+        let export = exports.removeValue(forKey: user)
+        export?.timer.close()
+        export?.responder.respond(response)
+        busyThreads -= 1
+        finishNext()
       }
     }
   }
 
   /// Blocks.
-  private func response(for user: UserID) -> HTTPResponse {
+  private func response(for user: UserID, _ records: Result<UserRecords, any Error>) -> HTTPResponse {
     do {
-      let logs = BrokerLogs(servers: servers, clientID: "streamsocial-export")
-      let found = try UserRecords(of: user, in: logs, counts: counts, maximumBytes: Self.maximumBytes)
+      let found = try records.get()
       let head: JSON = ["export_of": user.json, "time": WallClock.milliseconds.json, "complete": found.isComplete.json]
       var body = Array(head.text().utf8) + [10]
-      for value in found.values { body += Self.line(value) }
+      for value in try found.values() { body += Self.line(value) }
       body += try answers(about: user, withPosts: !found.isComplete)
-      let headers = [
-        ("Content-Type", "application/x-ndjson"), ("Content-Disposition", "attachment; filename=\"export.jsonl\""),
-      ]
-      return HTTPResponse(headers: headers, body: body)
+      return HTTPResponse(headers: Self.headers, body: body)
+    } catch is ExportScan.OutOfMemory {
+      return Refusal.busy("too many large exports are in progress").response
     } catch is UserRecords.TooLarge {
       return Refusal(413, "too_large", "this user has more than 256 MB of events; read them from the topics").response
     } catch {
