@@ -23,7 +23,7 @@ extension PostgresStore {
     guard !cleaning.horizons.isEmpty else { return }
     let server = try pool.connect(primary: true)
     server.timeoutMilliseconds = .max
-    try server.execute(PostgresSQL.erasureSettings + "; RESET enable_seqscan")
+    try server.execute(PostgresSQL.erasureSettings + "; RESET enable_seqscan; RESET enable_hashjoin")
     try eachGeneration(of: nil, server) { generation, server throws(DatabaseError) in
       try Self.changeRows(of: generation, cleaning, server)
       for (table, _) in try Self.tables(server) { try Self.renewSamples(of: table, server) }

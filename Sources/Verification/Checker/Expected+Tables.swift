@@ -90,8 +90,10 @@ extension Expected {
       let slot = event.time / 43_200_000
       told.insert("\(event.user)|\(kind)|\(event.target)|\(event.id)|\(event.other)|\(slot)|\(event.stamp)")
       let group = "\(event.other)|\(slot)|\(kind)|\(event.target)"
-      let (people, newest) = groups[group] ?? ([], "")
-      groups[group] = (people.union([event.user]), max(newest, event.id))
+      var (people, newest) = groups.removeValue(forKey: group) ?? ([], "")
+      people.insert(event.user)
+      newest = max(newest, event.id)
+      groups[group] = (people, newest)
     }
     var mentions: Set<String> = []
     for (post, versions) in versions(outcomes) {

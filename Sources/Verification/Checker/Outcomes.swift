@@ -37,7 +37,7 @@ struct Outcomes {
         if ends[bond]?.0 ?? .min <= event.stamp { ends[bond] = (event.stamp, event.offset) }
       }
       guard event.type == "edit" || event.type == "delete" else { continue }
-      var amendment = amendments[event.about] ?? Amendment(user: event.user)
+      var amendment = amendments.removeValue(forKey: event.about) ?? Amendment(user: event.user)
       if event.type == "delete" { amendment.deletion = amendment.deletion ?? event.offset }
       if !amendment.isDeleted, amendment.edits.last?.stamp ?? .min <= event.stamp { amendment.edits.append(event) }
       if !amendment.isDeleted, event.attachments != nil, amendment.attaching?.stamp ?? .min <= event.stamp {
