@@ -1,4 +1,5 @@
 import BrokerLogs
+import Database
 import KafkaClient
 import PostgresResults
 import Results
@@ -23,6 +24,8 @@ public struct ConsumerProcess: Sendable {
   public var database: PostgresStore?
   /// Whether new results in the database may begin with a log that has lost its first records.
   public var acceptsPartialLog = false
+  /// Nil keeps notifications forever. The other sinks ignore it.
+  package var notificationRetentionDays: Int?
 
   /// A place in a consumer group, and where its results go.
   struct Membership: Sendable {
@@ -104,15 +107,27 @@ public struct ConsumerProcess: Sendable {
     }
   }
 
+  private func makeWriter(for membership: Membership) throws(ConsumerError) -> any ResultWriter {
+    let days = sink == .notifications ? notificationRetentionDays : nil
+    let retention = days.map { NotificationRetention(days: Int64($0)) { WallClock.milliseconds } }
+    guard let database, let generation = membership.generation else {
+      let writer = FileWriter(sink, counts: membership.counts, directory: directory)
+      writer.retention = retention
+      return writer
+    }
+    do throws(DatabaseError) {
+      let writer = try PostgresWriter(generation, in: database)
+      writer.retention = retention
+      return writer
+    } catch { throw .results(.database(error)) }
+  }
+
   /// Blocks.
   private func work(
     as membership: Membership, compacted: Set<SocialTopic>, _ training: ModelTraining?, say: @escaping (String) -> Void,
     until isStopped: () -> Bool
   ) throws(ConsumerError) {
-    var writer: any ResultWriter = FileWriter(sink, counts: membership.counts, directory: directory)
-    if let database, let generation = membership.generation {
-      do { writer = try PostgresWriter(generation, in: database) } catch { throw .results(.database(error)) }
-    }
+    let writer = try makeWriter(for: membership)
     writer.compactedTopics = compacted
     let member: GroupMember
     do throws(ClientError) {

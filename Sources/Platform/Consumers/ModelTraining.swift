@@ -33,13 +33,13 @@ final class ModelTraining: Sendable {
       let milliseconds = (MonotonicClock.nanoseconds - start) / 1_000_000
       say("trained on \(report.people) people and \(report.authors) authors in \(milliseconds) ms")
     } catch {
-      say("training failed, so recommendations do not change: \(error); retrying in at most ten minutes")
+      say("training failed, so recommendations do not change: \(error); it will be retried")
     }
   }
 }
 
 /// Decides when to train: every ten minutes, and at first more often, because on a new platform interests change fast.
-/// Early trainings take at most a hundredth of the time.
+/// Early trainings take at most a hundredth of the time, and later ones a twentieth.
 package struct TrainingSchedule: Sendable {
   package static let longestPause: Int64 = 600_000_000_000
 
@@ -59,7 +59,7 @@ package struct TrainingSchedule: Sendable {
   package mutating func end(at now: Int64) {
     let took = now - (startedAt ?? now)
     startedAt = nil
-    due = now + min(max(pause, 100 * took), Self.longestPause)
+    due = now + max(min(max(pause, 100 * took), Self.longestPause), 20 * took)
     pause = min(2 * pause, Self.longestPause)
   }
 }

@@ -22,6 +22,9 @@ public enum ResultOptions {
     help: "The prefix of the topics' names, such as v2. (default: $\(TopicPrefix.variable))")
   public static let partialLog = Option.flag(
     "partial-log", help: "Build new views even from a truncated or compacted log; they will lack old events")
+  package static let notificationRetention = Option.integer(
+    "notification-retention", "DAYS", in: 1...36_500, default: 36_500, showsDefault: false,
+    help: "Delete notifications that are older than this many days (default: keep them forever)")
 
   public static let options = [database.spec, prefix.spec]
 
@@ -44,6 +47,10 @@ public enum ResultOptions {
     } catch {
       throw UsageError("--database: \(error.message)", path: arguments.path)
     }
+  }
+
+  package static func notificationRetentionDays(_ arguments: Arguments) -> Int? {
+    arguments.has(notificationRetention) ? arguments[notificationRetention] : nil
   }
 
   /// Keeps the variables from the processes that this one starts.

@@ -20,6 +20,8 @@ public final class PostgresSnapshot: Sendable {
   private let cursors: [PartitionName: Int64]
   /// Whether release 0.3 has begun these results.
   private let isInherited: Bool
+  /// The oldest retained half day of the notifications.
+  private let retention: Set<String>?
   private let spool: Mutex<Spool>
 
   /// A post that a search would not find counts as missing. `@>` is quick for short lists, but quadratic.
@@ -51,6 +53,11 @@ public final class PostgresSnapshot: Sendable {
       try server.run("SELECT partition, next FROM \(generation.schema).cursor").eachRow {
         cursors[generation.counts.partition(numbered: $0.integer(0))] = $0.integer(1)
       }
+      if sink == .notifications {
+        try server.run("SELECT slot FROM \(generation.schema).retention").eachRow {
+          counts["retention"] = [String($0.integer(0))]
+        }
+      }
       for layout in sink.allTables where generation.version == sink.version {
         let table = layout.name
         let columns = layout.columns.map { $0.name }
@@ -78,6 +85,7 @@ public final class PostgresSnapshot: Sendable {
     try file.execute("CREATE INDEX row_partition ON row(partition); COMMIT")
     self.generation = generation
     self.counts = counts
+    retention = counts["retention"]
     self.cursors = cursors
     self.clock = clock
     spool = Mutex(Spool(connection: file))
@@ -88,6 +96,7 @@ public final class PostgresSnapshot: Sendable {
     guard let next = cursors[partition] else { return nil }
     var tables: [String: Set<String>] = isInherited ? ["inherited": []] : [:]
     for table in generation.sink.allTables where table.owner != .everybody { tables[table.name] = [] }
+    tables["retention"] = retention
     let number = Int64(PartitionNumbers(generation.counts).number(of: partition))
     try spool.withLock { spool throws(DatabaseError) in
       let rows = try spool.connection.prepare("SELECT name, text FROM row WHERE partition = ?")

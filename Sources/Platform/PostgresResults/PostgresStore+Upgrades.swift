@@ -12,6 +12,11 @@ extension PostgresStore {
         try server.define(PostgresSearch.sliceIndex)
       }
     }
+    if let addition = generation.sink.addition {
+      try upgrade(generation, unlessItHas: addition.name) { server throws(DatabaseError) in
+        try server.define(PostgresSQL.dialect(addition.postgres))
+      }
+    }
     guard generation.sink == .timeline else { return }
     try upgrade(generation, unlessItHas: "barrier", Self.addBarriers)
     try upgrade(generation, unlessItHas: LookTable.marker, Self.addLooks)

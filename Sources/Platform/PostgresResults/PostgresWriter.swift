@@ -55,6 +55,8 @@ public final class PostgresWriter: ResultWriter {
   /// The number of records that were written, and that at which the statements are planned again.
   private var (written, plannedUntil) = (0, 0)
   public var compactedTopics: Set<SocialTopic> = []
+  /// Only for the notifications. Set it before the first claim.
+  package var retention: NotificationRetention?
   /// Can change a transaction before it is sent, so that tests can break it at any step.
   package var onSend: ((inout [PostgresQuery]) -> Void)?
 
@@ -70,6 +72,11 @@ public final class PostgresWriter: ResultWriter {
   private func connection() throws(DatabaseError) -> PostgresConnection {
     if let open, !open.isLost { return open }
     try store.addTables(to: generation)
+    if retention != nil {
+      try store.upgrade(generation, unlessItHas: NotificationRetention.indexName) { server throws(DatabaseError) in
+        try server.define(PostgresSQL.dialect(NotificationRetention.index))
+      }
+    }
     let connection = try store.pool.connect(primary: true, name: sessionName)
     try connection.execute("SET search_path = \(generation.schema); SET statement_timeout = 0")
     open = connection
@@ -237,7 +244,13 @@ public final class PostgresWriter: ResultWriter {
           number: numbers.number(of: partition), check: $0.check, records: records, clock: $0.clock, asides: $0.asides)
       }
     }
-    let results = try batch.statements(for: &parts, connection)
+    var results = try batch.statements(for: &parts, connection)
+    if let retention {
+      let rounds = Rounds()
+      let sweep = try NotificationSweep(retention) { rounds.prepare(columns: $0.columns, $0.postgres) }
+      try sweep.run(after: parts.map(\.records).joined())
+      results += rounds.take()
+    }
     if batch.hasLock { try store.seal() }
     let cursors = ParameterArrays(Array(repeating: .bigint, count: 8))
     var after: [Claim] = []

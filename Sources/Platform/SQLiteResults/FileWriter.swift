@@ -21,6 +21,8 @@ public final class FileWriter: ResultWriter {
   private let directory: String
   private var files: [PartitionName: PartitionFile] = [:]
   public var compactedTopics: Set<SocialTopic> = []
+  /// Only for the notifications. Set it before the first claim.
+  package var retention: NotificationRetention?
   /// Called between any two steps, so that tests can simulate a crash there.
   package var onStep: (() -> Void)?
 
@@ -38,6 +40,7 @@ public final class FileWriter: ResultWriter {
           sink, of: partition, counts: counts, log: log, in: directory,
           isCompacted: compactedTopics.contains(partition.topic))
         files[partition]?.onStep = onStep
+        files[partition]?.retention = retention
       } catch { failures[partition] = error }
     }
     return failures

@@ -18,18 +18,26 @@ struct Migration {
     try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name IN ('cursor', 'amend')") == 1
   }
 
-  /// Adds the tables that a timeline of an earlier release lacks. `connection` may be one for reading.
+  /// Adds the tables that results of an earlier release lack. `connection` may be one for reading.
   static func addTables(_ connection: Connection) throws(DatabaseError) {
     try addBarriers(connection)
     try addLooks(connection)
     try upgradeModeration(connection)
-    for step in TimelineUpgrade.all {
-      let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('bond', '\(step.marker)')"
-      guard try connection.integer(count) == 1 else { continue }
-      let writer = try Connection(path: connection.path, .write)
-      try writer.transaction { () throws(DatabaseError) in
-        if try writer.integer(count) == 1 { try writer.execute(step.script(\.sqliteSchema)) }
-      }
+    for step in TimelineUpgrade.all { try add(step.marker, beside: "bond", step.script(\.sqliteSchema), connection) }
+    for step in Sink.allCases.compactMap(\.addition) {
+      try add(step.name, beside: step.beside, step.sqlite, connection)
+    }
+  }
+
+  /// Runs the script if the file has `table`, but not `marker`.
+  private static func add(_ marker: String, beside table: String, _ script: String, _ connection: Connection)
+    throws(DatabaseError)
+  {
+    let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('\(table)', '\(marker)')"
+    guard try connection.integer(count) == 1 else { return }
+    let writer = try Connection(path: connection.path, .write)
+    try writer.transaction { () throws(DatabaseError) in
+      if try writer.integer(count) == 1 { try writer.execute(script) }
     }
   }
 

@@ -35,6 +35,9 @@ extension PartitionContents {
       let name = names.text(0)
       if !Self.uncompared.contains(name) { tables[name] = try Self.rows(connection, name) }
     }
+    if tables.removeValue(forKey: "retention") != nil, let slot = try connection.integer("SELECT slot FROM retention") {
+      tables["retention"] = [String(slot)]
+    }
     self.init(next: cursor.next, clock: cursor.clock, isOutdated: isOutdated, tables: tables)
   }
 

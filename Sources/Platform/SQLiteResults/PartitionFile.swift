@@ -34,6 +34,7 @@ public final class PartitionFile {
   /// How many records to write one at a time.
   private var careful: Int
   private var hasWritten = false
+  var retention: NotificationRetention?
   /// Called between any two steps, so that tests can simulate a crash there.
   package var onStep: (() -> Void)?
   /// For tests of a full disk.
@@ -214,6 +215,7 @@ public final class PartitionFile {
         try tables.apply(record)
       }
       try tables.flush()
+      if let retention { try tables.enforce(retention, after: records) }
       cursor.clock = tables.clock.milliseconds
       cursor.asides = tables.asides
       let becomesReady = !cursor.isReady && cursor.next >= cursor.target

@@ -17,6 +17,7 @@ final class PartitionTables: CommonTables {
   private let tables: any SinkTables
   private var check: RecordCheck
 
+  private var sweep: NotificationSweep?
   private var seen: SeenTable
   private let insertAside: Statement
   private let findEnd: Statement
@@ -55,6 +56,7 @@ final class PartitionTables: CommonTables {
     asides = cursor.asides
     lastMinute = cursor.clock / 60_000
     tables.discard()
+    sweep = nil
     try seen.load()
     gone = Set(try connection.prepare("SELECT user FROM gone").all { $0.user(0) })
     check.skipped = Set(try connection.prepare("SELECT offset FROM skip").all { $0.integer(0) })
@@ -72,6 +74,14 @@ final class PartitionTables: CommonTables {
   func flush() throws(DatabaseError) {
     try tables.flush()
     try seen.flush()
+  }
+
+  func enforce(_ retention: NotificationRetention, after records: ArraySlice<LogRecord>) throws(DatabaseError) {
+    if sweep == nil {
+      try connection.execute(NotificationRetention.index)
+      sweep = try NotificationSweep(retention) { sql throws(DatabaseError) in try connection.prepare(sql.sqlite) }
+    }
+    try sweep?.run(after: records)
   }
 
   private func expire() throws(DatabaseError) {

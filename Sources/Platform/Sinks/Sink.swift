@@ -24,8 +24,18 @@ public enum Sink: String, CaseIterable, Sendable {
 
   package var allTables: [ResultTable] { ResultTable.common + layout.tables }
   /// Without the search index, which each store defines itself.
-  package var sqliteTables: String { allTables.map(\.sqliteSchema).joined() + layout.sqlite }
-  package var postgresTables: String { allTables.map(\.postgresSchema).joined() + layout.postgres }
+  package var sqliteTables: String { allTables.map(\.sqliteSchema).joined() + layout.sqlite + (addition?.sqlite ?? "") }
+  package var postgresTables: String { allTables.map(\.postgresSchema).joined() + layout.postgres + (addition?.postgres ?? "") }
+
+  /// The table or index that results of release 0.5 lack, and a table that they have. See also `TimelineUpgrade`.
+  package var addition: (name: String, beside: String, sqlite: String, postgres: String)? {
+    let retention = NotificationRetention.table
+    return switch self {
+    case .notifications: (retention.name, "told", retention.sqliteSchema, retention.postgresSchema)
+    case .recommendations: ("taste_newest", "taste", HistoryReader.tasteIndex, HistoryReader.tasteIndex)
+    case .timeline, .searchIndex, .analytics: nil
+    }
+  }
 
   /// The tables whose rows go with their user's account.
   package var accountTables: [ResultTable] {

@@ -29,7 +29,7 @@ enum ConsumerCommand {
       """,
     positionals: [Positional("GROUP", help: groups.joined(separator: ", "), kind: .choice(groups))],
     options: [bootstrapServers.spec, dataDirectory.spec, instance.spec, createTopics.spec, ResultOptions.partialLog.spec]
-      + ResultOptions.options,
+      + ResultOptions.options + [ResultOptions.notificationRetention.spec],
     examples: [
       Example("streamsocial-platform consumer search-index", "for the cluster in ./.streamsocial"),
       Example(
@@ -48,6 +48,7 @@ enum ConsumerCommand {
       sink, bootstrapServers: try servers(arguments), directory: arguments[dataDirectory] + "/platform",
       instance: arguments[instance], createsTopics: arguments[createTopics])
     (process.database, process.acceptsPartialLog) = (results.database, arguments[ResultOptions.partialLog])
+    process.notificationRetentionDays = ResultOptions.notificationRetentionDays(arguments)
     // Each partition needs three open files.
     ProcessLimits.raiseOpenFiles()
     CommandConfig.logLogins(of: name)

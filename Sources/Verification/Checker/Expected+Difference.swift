@@ -78,7 +78,8 @@ extension Expected {
   )
     -> String?
   {
-    for table in Set(wanted.keys).union(found.keys).sorted() {
+    let oldestSlot = found["retention"]?.first.flatMap { Int64($0) }
+    for table in Set(wanted.keys).union(found.keys).sorted() where table != "retention" {
       guard let rows = found[table] else { return "\(table): the table is missing" }
       guard let expected = wanted[table] else { return "\(table): the checker does not know this table" }
       // Rows that are about to expire may already be missing.
@@ -87,6 +88,7 @@ extension Expected {
         oldest?.time = max(time, (erasedUntil + 600_000) / 3_600_000)
       }
       let isKept = { (row: String) -> Bool in
+        if let oldestSlot, let slot = slot(of: row, in: table) { return slot >= oldestSlot }
         guard let oldest else { return true }
         let columns = row.split(separator: "|")
         return (oldest.isLast ? columns.last : columns.first).flatMap { Int64($0) }.map { $0 > oldest.time } ?? true
@@ -99,6 +101,15 @@ extension Expected {
       }
     }
     return nil
+  }
+
+  /// The half day of a row that the retention of notifications deletes.
+  private static func slot(of row: String, in table: String) -> Int64? {
+    switch table {
+    case "told": row.split(separator: "|").dropLast().last.flatMap { Int64($0) }
+    case "notice": CheckedEvent.time(of: row.suffix(32)) / 43_200_000
+    default: nil
+    }
   }
 
   /// The stamp of a post's attachments, which release 0.3 did not store. `ExpectedAnswers` notices if we lose one.

@@ -15,6 +15,8 @@ public struct PlatformOptions: Sendable, Equatable {
   public var gatewayAddress = "127.0.0.1"
   /// More arguments for the gateway: `GatewayAccess.words`.
   public var gatewayWords: [String] = []
+  /// The consumers' options.
+  public var consumerWords: [String] = []
   /// The eraser's options. Nil for a platform without one.
   public var eraserWords: [String]?
   /// The consumer groups.
@@ -108,7 +110,7 @@ public final class LocalPlatform: LocalService {
         servers: servers, isReady: { await gatewayIsReady(url ?? "") })
     }
     let consumers = options.groups.map {
-      PlatformProgram(name: $0, arguments: ["consumer", $0], options: options, servers: servers)
+      PlatformProgram(name: $0, arguments: ["consumer", $0] + options.consumerWords, options: options, servers: servers)
     }
     let eraser = options.eraserWords.map {
       PlatformProgram(name: Self.eraser, arguments: [Self.eraser] + $0, options: options, servers: servers)

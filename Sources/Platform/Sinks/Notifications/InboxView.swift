@@ -102,10 +102,11 @@ package struct InboxView {
   package func mentions(_ key: String, after: EventID? = nil, before: EventID, count: Int) throws(DatabaseError)
     -> [Notice]
   {
-    try rows.all(
-      "SELECT user, post, id FROM mention WHERE key = ?1 AND id < ?2 AND id > ?3 ORDER BY id DESC LIMIT ?4", key,
-      before, after ?? NotificationTables.imported, count
-    ) {
+    let sql = """
+      SELECT user, post, id FROM mention WHERE key = ?1 AND id < ?2
+        AND id > coalesce((SELECT r.id FROM retention r WHERE r.one = 1 AND r.id > ?3), ?3) ORDER BY id DESC LIMIT ?4
+      """
+    return try rows.all(sql, key, before, after ?? NotificationTables.imported, count) {
       guard let post = $0.entry(0), let id = $0.eventID(2) else { return nil }
       return Notice(kind: .mention, post: post, people: 1, names: [post.author], newest: id)
     }
@@ -124,11 +125,11 @@ package struct InboxView {
 
   /// The half day in which about so many groups are reached, or the last one with a group.
   package func slot(of user: UserID, groups count: Int, before end: Int64) throws(DatabaseError) -> Int64? {
-    try rows.all(
-      "SELECT slot FROM notice WHERE recipient = ?1 AND slot < ?2 ORDER BY slot DESC LIMIT ?3", user, end, count
-    ) {
-      $0.integer(0)
-    }.sorted(by: >).prefix(count).last
+    let sql = """
+      SELECT slot FROM notice WHERE recipient = ?1 AND slot < ?2
+        AND slot >= coalesce((SELECT r.slot FROM retention r WHERE r.one = 1), 0) ORDER BY slot DESC LIMIT ?3
+      """
+    return try rows.all(sql, user, end, count) { $0.integer(0) }.sorted(by: >).prefix(count).last
   }
 
   /// Each partition only has the actions of its own users, so their numbers can be added.

@@ -55,10 +55,10 @@ extension NotificationTables {
       WHERE t.user = r.user AND t.kind = r.kind AND t.about = r.about AND t.slot = r.slot AND t.id <> ALL (r.ids) OFFSET 0)
     """
 
-  fileprivate static func remove(_ condition: String) -> String {
+  static func remove(_ condition: String, keys: String = "given") -> String {
     let key = "c.recipient = l.recipient AND c.slot = l.slot AND c.kind = l.kind AND c.about = l.about"
     return """
-      , removed AS (DELETE FROM told t USING given g WHERE t.user = g.user AND \(condition) RETURNING t.*),
+      , removed AS (DELETE FROM told t USING \(keys) g WHERE t.user = g.user AND \(condition) RETURNING t.*),
       people AS (SELECT recipient, slot, kind, about, user, array_agg(id) AS ids FROM removed GROUP BY 1, 2, 3, 4, 5),
       lost AS (
         SELECT recipient, slot, kind, about, count(*) FILTER (WHERE \(hasNoOthers)) AS n

@@ -25,6 +25,8 @@ package protocol SinkRows {
   var isRemote: Bool { get }
   /// Reads any number of rows in little memory.
   func scan(_ sql: String, _ row: (any ResultRow) -> Void) throws(DatabaseError)
+  /// Reads the newest `limit` rows of all partitions together. The query's first column is an id, the newest first.
+  func scanNewest(_ sql: String, limit: Int, _ row: (any ResultRow) -> Void) throws(DatabaseError)
   /// How far the partitions of these users are. Users of partitions without results are missing.
   func progress(around users: Set<UserID>) throws(DatabaseError) -> [UserID: SocialReader.Progress]
   /// For each action of a user, the digest of the first event with its id in its partition. Nil if none is stored.
@@ -53,6 +55,11 @@ extension SinkRows {
     throws(DatabaseError)
   {
     for number in 0..<count { try task(number, self) }
+  }
+
+  /// For a store whose partitions share their tables.
+  package func scanNewest(_ sql: String, limit: Int, _ row: (any ResultRow) -> Void) throws(DatabaseError) {
+    try scan("\(sql) LIMIT \(limit)", row)
   }
 
   /// Reads rows of the user in the first parameter.

@@ -3,6 +3,7 @@
 package struct TimelineUpgrade: Sendable {
   package static let all = [
     TimelineUpgrade(tables: [AudienceTables.limits], indexes: AudienceTables.indexes),
+    TimelineUpgrade(tables: [], indexes: HistoryReader.followIndex, firstIndex: "bond_newest"),
     TimelineUpgrade(tables: [], indexes: TimelineView.recentIndexes, firstIndex: "post_recent"),
     TimelineUpgrade(tables: [], indexes: TimelineView.bookmarkIndex, firstIndex: "bond_bookmark"),
     TimelineUpgrade(tables: [], indexes: TimelineView.reactorIndex, firstIndex: "post_reactor"),

@@ -27,7 +27,7 @@ enum Up {
     options: SharedOptions.cluster + [
       SharedOptions.noSync.spec, SharedOptions.sync.spec, detach.spec, restart.spec, PlatformCommand.port.spec,
       UpOptions.unset.spec, UpOptions.reset.spec,
-    ] + GatewayAccess.options + DashboardHost.local + EraseCommand.platformOptions,
+    ] + GatewayAccess.options + DashboardHost.local + EraseCommand.platformOptions + PlatformCommand.consumerOptions,
     examples: [
       Example("streamsocial up", "three brokers on 9092, 9093, 9094 and the platform on http://127.0.0.1:8081"),
       Example("streamsocial up --brokers 6", "six brokers; a cluster that is running grows to six"),

@@ -11,7 +11,7 @@ struct UpOptions {
   static let reset = Option.flag(
     "reset-options", help: "Remove all saved broker properties and options that this command does not repeat")
 
-  static let ofPlatform = GatewayAccess.options + EraseCommand.platformOptions
+  static let ofPlatform = GatewayAccess.options + EraseCommand.platformOptions + PlatformCommand.consumerOptions
   /// The options that are saved, besides the broker properties.
   private static let specs = ofPlatform + Alerting.options + [PlatformCommand.port.spec, DashboardHost.port.spec]
 

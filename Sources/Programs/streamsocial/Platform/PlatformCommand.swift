@@ -19,6 +19,7 @@ enum PlatformCommand {
     "gateway-port", in: 0...65535, default: 8081, help: "The social platform's port; 0: no platform")
   private static let ownPort = Option.integer(
     "gateway-port", in: 1...65535, default: 8081, help: "The social platform's port")
+  static let consumerOptions = [ResultOptions.notificationRetention.spec]
 
   /// The names of its processes for `kill`, `pause`, `resume` and `start`.
   static let processes = [LocalPlatform.gateway] + Sink.allCases.map(\.rawValue) + [LocalPlatform.eraser]
@@ -33,7 +34,7 @@ enum PlatformCommand {
     options: [
       SharedOptions.bootstrapServers.spec, SharedOptions.dataDirectory.spec, ownPort.spec, Up.detach.spec,
       Up.restart.spec, ResultOptions.partialLog.spec,
-    ] + ResultOptions.options + GatewayAccess.options + EraseCommand.platformOptions,
+    ] + ResultOptions.options + GatewayAccess.options + EraseCommand.platformOptions + consumerOptions,
     examples: [
       Example("streamsocial platform -b kafka-1:9092,kafka-2:9092", "the page is on http://127.0.0.1:8081"),
       Example("streamsocial platform", "for the cluster in ./.streamsocial, if it runs without a platform"),
@@ -51,7 +52,7 @@ enum PlatformCommand {
         "platform", "-b", servers, "--data-dir", options.dataDirectory, "--gateway-port", "\(port)",
         "--restart", arguments[Up.restart],
       ] + options.gatewayWords + (arguments[ResultOptions.partialLog] ? ["--partial-log"] : [])
-      words += try EraseCommand.passedOn(arguments)
+      words += try EraseCommand.passedOn(arguments) + options.consumerWords
       try await DetachedSupervisor.start(words, dataDirectory: options.directory.path)
       announce(options)
       return .success
@@ -107,6 +108,9 @@ enum PlatformCommand {
     options.gatewayAddress = arguments[GatewayAccess.address]
     options.gatewayWords = GatewayAccess.words(arguments)
     options.eraserWords = try EraseCommand.eraserWords(arguments)
+    if let days = ResultOptions.notificationRetentionDays(arguments) {
+      options.consumerWords = ["--\(ResultOptions.notificationRetention.spec.name)", "\(days)"]
+    }
     return options
   }
 
