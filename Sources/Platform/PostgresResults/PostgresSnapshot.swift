@@ -34,7 +34,8 @@ public final class PostgresSnapshot: Sendable {
   private static let wanted = "string_to_array(slice || ':' || replace(ltrim(terms), ' ', ' ' || slice || ':'), ' ')"
 
   /// The results that readers see now. Nil if there are none yet.
-  public init?(_ sink: Sink, in store: PostgresStore) throws(DatabaseError) {
+  public init?(_ sink: Sink, in store: PostgresStore, spillCounts: PartitionContents.Spill? = nil) throws(DatabaseError)
+  {
     let ready = try store.generations(of: sink).filter(\.isReady)
     guard let generation = ready.last else { return nil }
     try store.addTables(to: generation)
@@ -71,7 +72,7 @@ public final class PostgresSnapshot: Sendable {
           let text = Self.text(row, layout)
           let last = Int32(columns.count)
           guard !isCounted else {
-            _ = counts[table]?.insert(text)
+            if try spillCounts?(table, text) != true { counts[table]?.insert(text) }
             return
           }
           insert.bind(
@@ -92,7 +93,9 @@ public final class PostgresSnapshot: Sendable {
   }
 
   /// Without the tables in `counts`.
-  public func contents(of partition: PartitionName) throws(DatabaseError) -> PartitionContents? {
+  public func contents(of partition: PartitionName, spill: PartitionContents.Spill? = nil) throws(DatabaseError)
+    -> PartitionContents?
+  {
     guard let next = cursors[partition] else { return nil }
     var tables: [String: Set<String>] = isInherited ? ["inherited": []] : [:]
     for table in generation.sink.allTables where table.owner != .everybody { tables[table.name] = [] }
@@ -101,7 +104,11 @@ public final class PostgresSnapshot: Sendable {
     try spool.withLock { spool throws(DatabaseError) in
       let rows = try spool.connection.prepare("SELECT name, text FROM row WHERE partition = ?")
       rows.bind(1, number)
-      try rows.eachRow { tables[rows.text(0)]?.insert(rows.text(1)) }
+      while try rows.step() {
+        let table = rows.text(0)
+        let row = rows.text(1)
+        if try spill?(table, row) != true { tables[table]?.insert(row) }
+      }
     }
     return PartitionContents(
       next: next, clock: clock, isOutdated: generation.version != generation.sink.version, tables: tables)

@@ -7,7 +7,9 @@ extension PartitionContents {
 
   /// The results that readers see now. Nil if there are none yet. SQLite also compares the search index with its table.
   /// During this check, the partition's consumer must wait.
-  public init?(_ sink: Sink, _ partition: PartitionName, in directory: String) throws(DatabaseError) {
+  public init?(_ sink: Sink, _ partition: PartitionName, in directory: String, spill: Spill? = nil)
+    throws(DatabaseError)
+  {
     let folder = SinkDirectory(directory, sink)
     for generation in try folder.generations(of: partition) {
       guard let file = try? ResultFile(folder, partition, generation: generation) else { continue }
@@ -15,13 +17,13 @@ extension PartitionContents {
         let writer = try Connection(path: folder.file(partition, generation: generation), .write)
         try writer.execute("INSERT INTO search(search, rank) VALUES ('integrity-check', 1)")
       }
-      try self.init(file.connection, sink)
+      try self.init(file.connection, sink, spill)
       return
     }
     return nil
   }
 
-  private init?(_ connection: Connection, _ sink: Sink) throws(DatabaseError) {
+  private init?(_ connection: Connection, _ sink: Sink, _ spill: Spill?) throws(DatabaseError) {
     try connection.execute("BEGIN")
     defer { connection.rollBack() }
     guard let cursor = try Cursor.read(connection) else { return nil }
@@ -33,7 +35,7 @@ extension PartitionContents {
       "SELECT name FROM pragma_table_list WHERE schema = 'main' AND type = 'table' AND name NOT LIKE 'sqlite_%'")
     while try names.step() {
       let name = names.text(0)
-      if !Self.uncompared.contains(name) { tables[name] = try Self.rows(connection, name) }
+      if !Self.uncompared.contains(name) { tables[name] = try Self.rows(connection, name, spill) }
     }
     if tables.removeValue(forKey: "retention") != nil, let slot = try connection.integer("SELECT slot FROM retention") {
       tables["retention"] = [String(slot)]
@@ -41,11 +43,14 @@ extension PartitionContents {
     self.init(next: cursor.next, clock: cursor.clock, isOutdated: isOutdated, tables: tables)
   }
 
-  private static func rows(_ connection: Connection, _ table: String) throws(DatabaseError) -> Set<String> {
+  private static func rows(_ connection: Connection, _ table: String, _ spill: Spill?) throws(DatabaseError) -> Set<
+    String
+  > {
     let statement = try connection.prepare("SELECT * FROM \(table)")
     var rows: Set<String> = []
     while try statement.step() {
-      rows.insert((0..<statement.columnCount).map { statement.description(of: $0) }.joined(separator: "|"))
+      let row = (0..<statement.columnCount).map { statement.description(of: $0) }.joined(separator: "|")
+      if try spill?(table, row) != true { rows.insert(row) }
     }
     return rows
   }

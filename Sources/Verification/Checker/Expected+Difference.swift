@@ -47,6 +47,11 @@ extension Expected {
         .intersection(wanted["gone"] ?? [])
       (wanted["former"], found["former"]) = (Self.pseudonyms(expected, of: erased), Self.pseudonyms(rows, of: erased))
     }
+    if let shard {
+      for (table, rows) in wanted {
+        wanted[table] = rows.filter { shard.hashes.contains(Shard.hash(ofRow: $0, in: table)) }
+      }
+    }
     return Self.difference(wanted, found: found, clock: clock, erasedUntil: erasedUntil)
   }
 

@@ -47,6 +47,8 @@ public struct Expected {
 
   /// The time of the last erasure. Until then, the counts of tags may or may not include those of erased texts.
   public var erasedUntil: Int64?
+  /// Limits `compare` to one shard. Events of other shards then only suppress later ones with their ids.
+  package var shard: Shard?
 
   public init(topic: String, partition: Int32, partitions: Int32, grammar: Grammar) {
     self.topic = topic
@@ -116,6 +118,7 @@ public struct Expected {
       seen.events.append(event)
       if let deletion = event.includedDeletion { seen.events.append(deletion) }
     }
+    if let shard { seen.events.removeAll { !shard.hashes.contains(hash(of: $0)) } }
     return seen
   }
 

@@ -1,7 +1,7 @@
 /// Adds the counts that `Expected` computes for each partition of a sink.
 public struct SharedCounts: Sendable {
   /// The last column of each is the count. In `notice`, the newest id follows it.
-  static let tables: Set = ["tally", "notice", "amount", "crowd", "tag_hour", "views"]
+  package static let tables: Set<String> = ["tally", "notice", "amount", "crowd", "tag_hour", "views"]
 
   private var sums: [String: [[UInt8]: (count: Int, newest: String?)]] = [:]
 

@@ -83,21 +83,21 @@ public struct ResultsCheck: Sendable {
     let present = try await ranges(of: partitions)
     let (logs, erasedUntil) = try await withHistories(present)
     var snapshots: [Sink: PostgresSnapshot] = [:]
+    let sums = try CountCheck()
     if let store = results.database {
-      for sink in sinks { snapshots[sink] = try await WorkerThread.run { try PostgresSnapshot(sink, in: store) } }
+      for sink in sinks { snapshots[sink] = try await WorkerThread.run { try Self.snapshot(of: sink, in: store, sums) } }
     }
-    var (findings, sums) = ([Finding](), [Sink: SharedCounts]())
-    try await withThrowingTaskGroup(of: [PartitionCheck.Result].self) { [snapshots] group in
+    var findings = [Finding]()
+    try await withThrowingTaskGroup(of: [[Finding]].self) { [snapshots] group in
       var rest = Self.groups(partitions, logs)[...]
       func startNext() {
         guard let some = rest.popFirst() else { return }
-        group.addTask { try await WorkerThread.run { try check(some, counts, logs, snapshots, erasedUntil) } }
+        group.addTask { try await WorkerThread.run { try check(some, counts, logs, snapshots, sums, erasedUntil) } }
       }
       for _ in 0..<2 { startNext() }
       var done = 0
       while let results = try await group.next() {
-        findings += results.flatMap(\.findings)
-        for (sink, part) in results.flatMap(\.counts) { sums[sink, default: SharedCounts()].add(part) }
+        findings += results.joined()
         done += results.count
         report(done, partitions.count)
         startNext()
@@ -106,8 +106,10 @@ public struct ResultsCheck: Sendable {
     findings.sort { ($0.sink.place, $0.partition) < ($1.sink.place, $1.partition) }
     for (sink, snapshot) in snapshots where findings.allSatisfy({ $0.sink != sink || $0.isChecked }) {
       guard let first = findings.firstIndex(where: { $0.sink == sink }), findings[first].difference == nil else { continue }
-      findings[first].difference = sums[sink]?.difference(from: snapshot.counts, clock: snapshot.clock, erasedUntil: erasedUntil)
-        .map { "the counts of all partitions, \($0)" }
+      let difference = try await WorkerThread.run {
+        try sums.difference(of: sink, unspilled: snapshot.counts, clock: snapshot.clock, erasedUntil: erasedUntil)
+      }
+      findings[first].difference = difference.map { "the counts of all partitions, \($0)" }
     }
     if findings.contains(where: { $0.difference != nil }) {
       for (partition, log) in try await ranges(of: partitions)
@@ -116,6 +118,14 @@ public struct ResultsCheck: Sendable {
       }
     }
     return findings
+  }
+
+  /// Blocks the thread.
+  private static func snapshot(of sink: Sink, in store: PostgresStore, _ sums: CountCheck) throws -> PostgresSnapshot? {
+    try PostgresSnapshot(sink, in: store) { table, row throws(DatabaseError) in
+      try sums.stored.add(row, to: table, of: sink)
+      return true
+    }
   }
 
   /// The logs together with what erasure has moved to their histories, and the time of the last erasure.
@@ -169,17 +179,22 @@ public struct ResultsCheck: Sendable {
   /// Reads the log once. Blocks the thread.
   private func check(
     _ partitions: [PartitionName], _ counts: PartitionCounts, _ logs: [PartitionName: Range<Int64>],
-    _ snapshots: [Sink: PostgresSnapshot], _ erasedUntil: Int64?
-  ) throws -> [PartitionCheck.Result] {
+    _ snapshots: [Sink: PostgresSnapshot], _ sums: CountCheck, _ erasedUntil: Int64?
+  ) throws -> [[Finding]] {
     var checks: [PartitionName: PartitionCheck] = [:]
     for partition in partitions {
-      let contents = try sinks.filter { $0.topics.contains(partition.topic) }.map { sink in
-        guard case .files(let directory) = results else { return (sink, try snapshots[sink]?.contents(of: partition)) }
-        return (sink, try PartitionContents(sink, partition, in: directory))
-      }
-      checks[partition] = PartitionCheck(
-        partition, counts, log: logs[partition] ?? 0..<0, contents, sharesCounts: results.database != nil,
+      let check = try PartitionCheck(
+        partition, counts, log: logs[partition] ?? 0..<0, sharedCounts: results.database == nil ? nil : sums,
         erasedUntil: erasedUntil)
+      for sink in sinks where sink.topics.contains(partition.topic) {
+        let spill = check.spill(of: sink)
+        if case .files(let directory) = results {
+          check.add(try PartitionContents(sink, partition, in: directory, spill: spill), of: sink)
+        } else {
+          check.add(try snapshots[sink]?.contents(of: partition, spill: spill), of: sink)
+        }
+      }
+      checks[partition] = check
     }
     let brokers = BrokerLogs(servers: bootstrapServers)
     for partition in partitions where erasedUntil != nil && logs[partition]?.lowerBound == 0 {
@@ -197,7 +212,7 @@ public struct ResultsCheck: Sendable {
       return !open.isEmpty && !(limit?.hasPassed ?? false)
     }
     try limit?.check()
-    return checks.values.map { $0.finish() }
+    return try checks.values.map { try $0.finish(within: limit) }
   }
 }
 

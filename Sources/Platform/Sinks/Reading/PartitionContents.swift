@@ -1,5 +1,10 @@
+import Database
+
 /// A sink's complete results for one partition as text, for a comparison with the log.
 public struct PartitionContents: Sendable {
+  /// Returns true if it has stored the row elsewhere, which keeps the row out of `tables`.
+  public typealias Spill = (_ table: String, _ row: String) throws(DatabaseError) -> Bool
+
   /// The tables have exactly the records below this offset.
   public let next: Int64
   /// The log's own time in Unix milliseconds. Rows expire by it.

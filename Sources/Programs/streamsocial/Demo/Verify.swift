@@ -14,9 +14,9 @@ enum Verify {
     "verify", summary: "Verify the materialized views (results) against the log",
     discussion: """
       Reads the platform's topics from the beginning, recomputes each table with independent code, and compares. The
-      platform can keep running, because each view is compared up to its own offset. Needs about 1 KB of memory per
-      event of the largest partition, and with PostgreSQL also memory for all counts. Exit code 11: there are
-      differences.
+      platform can keep running, because each view is compared up to its own offset. It sorts in temporary files
+      in $SQLITE_TMPDIR, $TMPDIR or /var/tmp, which need a few KB per event of the largest partition, and with
+      PostgreSQL also room for all results. Exit code 11: there are differences.
       """,
     options: [SharedOptions.bootstrapServers.spec, SharedOptions.output.spec] + SharedOptions.platform,
     examples: [
