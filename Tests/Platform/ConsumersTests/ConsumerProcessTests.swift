@@ -115,7 +115,7 @@ private func patience(seconds: Int) -> @Sendable () -> Bool {
   #expect(pauses.suffix(5) == [600, 600, 600, 600, 600])
 }
 
-@Test(arguments: [(took: 2, pause: 200), (took: 30, pause: 600)] as [(took: Int64, pause: Int64)])
+@Test(arguments: [(took: 2, pause: 200), (took: 30, pause: 600), (took: 90, pause: 1800)] as [(took: Int64, pause: Int64)])
 func aLongTrainingIsFollowedByALongPause(took: Int64, pause: Int64) {
   let second: Int64 = 1_000_000_000
   var schedule = TrainingSchedule()

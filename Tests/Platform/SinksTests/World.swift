@@ -20,13 +20,17 @@ final class World {
   private var count: Int64 = 0
   private(set) var writers: [Sink: any ResultWriter] = [:]
 
-  init(_ store: Store) throws {
+  init(_ store: Store, retention: NotificationRetention? = nil) throws {
     database = store == .database ? try TemporaryPostgres.newStore() : nil
     for sink in Sink.allCases {
       try database?.prepare(sink, counts: MemoryLog.counts, cluster: "test", mayBegin: true)
       let writer: any ResultWriter =
         try database.map { try PostgresWriter($0.generations(of: sink)[0], in: $0) }
         ?? FileWriter(sink, counts: MemoryLog.counts, directory: folder.path)
+      if sink == .notifications {
+        (writer as? FileWriter)?.retention = retention
+        (writer as? PostgresWriter)?.retention = retention
+      }
       #expect(writer.claim(Dictionary(uniqueKeysWithValues: Self.partitions(of: sink).map { ($0, 0..<0) })).isEmpty)
       if let database { try database.advance(database.generations(of: sink)) }
       writers[sink] = writer
