@@ -177,10 +177,16 @@ package final class LossLedger {
     for name in entries.keys where !isHosted(name) { dismissSuspected(name) }
   }
 
+  package func hasLostEnd(_ name: TopicPartition) -> Bool {
+    entries[name]?.contains { Self.lostEndCauses.contains($0.cause) } ?? false
+  }
+
+  private static let lostEndCauses: [DataLoss.Cause] = [.truncated, .journal, .election]
+
   /// The backup has extended a truncated log by these offsets.
   package func noteRestored(_ offsets: Range<Offset>, of name: TopicPartition) {
     keepOffsets(of: name, from: offsets.upperBound) {
-      [.truncated, .journal, .election].contains($0.cause) && $0.offsets.lowerBound >= offsets.lowerBound
+      Self.lostEndCauses.contains($0.cause) && $0.offsets.lowerBound >= offsets.lowerBound
     }
   }
 

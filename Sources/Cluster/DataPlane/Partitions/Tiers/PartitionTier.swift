@@ -1,4 +1,5 @@
 import CommitLog
+import LogStore
 import Machine
 import Metadata
 import Primitives
@@ -154,7 +155,9 @@ extension HostedPartition {
   ///
   /// A mirror's cut below the segments empties the log, too. Otherwise it would copy the whole history again.
   func beginToLead(_ registration: PartitionRegistration, _ tiers: Tiers) {
-    let mayHaveLostAll = registration.leaderRecoveryState == .recovering && log.logEndOffset == log.logStartOffset
+    // An earlier leader may have stopped while it waited.
+    let mayLackRecords = registration.leaderRecoveryState == .recovering || data.storage.losses.hasLostEnd(name)
+    let mayHaveLostAll = mayLackRecords && log.logEndOffset == log.logStartOffset
     var wasCutShort = log.config.isTiered && log.logEndOffset < orderedCut?.from ?? .zero
     if flaw("a cut gives up the whole bucket") { wasCutShort = false }
     guard mayHaveLostAll && !isMirror || wasCutShort, mayAdopt, tiers.backsUp || !needsRefill else { return }

@@ -89,6 +89,8 @@ final class CorruptionHistory {
     counters.reportedLosses = losses.count
     counters.fullRepairs = losses.isEmpty ? 1 : 0
     guard !losses.isEmpty else { return }
+    // Only one broker gets the acknowledgement, so a replaced one must first have received the ledger.
+    try pass(.seconds(2))
     var request = DescribeLogDirsRequest.forMirrors
     request.acknowledgedLosses = losses.map(\.version)
     let index = Int.random(in: cluster.nodes.indices, using: &random)
