@@ -74,12 +74,12 @@ def test_an_import_respects_locks_and_unlocks_by_the_owner(start_cluster, tmp_pa
     cluster = start_cluster(brokers=1, platform=True)
     gateway = GatewayClient(cluster.ports.gateway)
 
-    def load(*flags, **tables):
+    def load(*flags, counted=("comment", "accept_follower"), **tables):
         for name, text in tables.items():
             (tmp_path / f"{name}.csv").write_text(text)
         words = ["import", *tmp_path.glob("*.csv"), *flags, "--data-dir", cluster.directory, "-o", "json"]
         types = json.loads(cluster.command(*words, expected=range(2)).stdout)["types"]
-        return types.get("comment", 0), types.get("accept_follower", 0)
+        return tuple(types.get(name, 0) for name in counted)
 
     load(users="id,is_private\n1,t\n2,t\n3,f\n", posts=POSTS + "10,1,diary,2021-03-05\n")
     comments = "id,post_id,user_id,text,created_at\n20,10,2,among us,2021-03-06\n"
@@ -94,6 +94,8 @@ def test_an_import_respects_locks_and_unlocks_by_the_owner(start_cluster, tmp_pa
     tables = {"users": users + "4,t\n", "posts": POSTS + "11,4,notes,2021-03-05\n"}
     tables["comments"] = comments.replace("20,10,", "21,11,")
     until(lambda: load("--dry-run", "--allow-publish", **tables) == (0, 1), 30, "this reply stays out, too", every=1)
+    assert load("--dry-run", counted=["post"]) == (0,)
+    assert load("--dry-run", "--allow-publish", counted=["post"]) == (1,)
 
 
 def test_a_column_of_deletions_does_not_replace_one_of_privacy(start_cluster, tmp_path):

@@ -160,7 +160,17 @@ final class Conversion {
     if let (id, kind) = draft.own, try ledger.isHidden(id, kind) {
       throw Mistake("id: another row with \(Mistake.quoted(id)) is hidden, here or in a newer file", isHidden: true)
     }
+    if !file.columns.options.allowsPublishing { try requireSameAudience(draft) }
     return draft
+  }
+
+  /// An owner's `unlock` has published only the posts that were on the platform then.
+  private func requireSameAudience(_ draft: Draft) throws {
+    guard draft.type == .post, try ledger.privateUsers.isUnlockedByOwner(draft.user) else { return }
+    if let (id, kind) = draft.own, try ledger.post(id, kind) != nil { return }
+    throw Mistake(
+      "the user is private here, but has unlocked the account on the platform. "
+        + "To publish this post, add --allow-publish")
   }
 
   private func requireKnown(_ user: UserID, _ name: String) throws {

@@ -15,6 +15,7 @@ final class PrivateUsers {
   private var position = ""
   /// Whether some private accounts were locked by a newer export, or by their owners.
   private(set) var hasOutdated = false
+  private var unlockedByOwner: [UserID: Bool] = [:]
 
   init(_ file: LedgerFile, _ platform: PlatformState) throws {
     self.file = file
@@ -122,7 +123,16 @@ final class PrivateUsers {
   func wouldPublish(replyBy user: UserID, to post: PostID) throws -> Bool {
     guard try has(user) else { return false }
     guard let owner = try owner(ofThreadWith: post), try has(owner) else { return true }
-    return try platform.isUnlockedByOwner(owner)
+    return try isUnlockedByOwner(owner)
+  }
+
+  /// Whether the account is private in the export, but its owner has made it public on the platform.
+  func isUnlockedByOwner(_ user: UserID) throws -> Bool {
+    guard try has(user) else { return false }
+    if let known = unlockedByOwner[user] { return known }
+    let isUnlocked = try platform.isUnlockedByOwner(user)
+    unlockedByOwner[user] = isUnlocked
+    return isUnlocked
   }
 
   private func owner(ofThreadWith post: PostID) throws -> UserID? {
