@@ -707,9 +707,11 @@ def test_the_first_minute_after_up(browser, gateway, start_cluster):
     with browser.page(f"http://127.0.0.1:{local.ports.gateway}/", problems_allowed=True) as page:
         page.get_by_label("What is your name?").fill("Newcomer")
         screenshot(page, "platform-welcome")
-        page.get_by_role("button", name="Save name").click()
         page.get_by_role("button", name="Add sample users").click()
         expect(page.locator("#view .by .person")).to_contain_text(["Sample"] * 3)
+        expect(page.get_by_role("button", name="Add sample users")).to_be_hidden()
+        expect(page.get_by_label("What is your name?")).to_have_value("Newcomer")
+        page.get_by_role("button", name="Save name").click()
         write(page, "My first post")
         expect(page.locator("#view .by .person").first).to_have_text("Newcomer")
         expect(page.locator(".welcome")).to_be_hidden()
@@ -800,6 +802,23 @@ def test_an_expired_unlock_does_not_undo_a_later_lock(browser, gateway, address)
         page.reload()
         expect(words(page)).to_have_text("Written offline")
         assert gateway.get("/v1/users/836")["user"].get("locked")
+
+
+def test_an_old_private_post_whose_response_was_lost_is_not_duplicated(browser, gateway, address):
+    written = post(841, "Only once") | {"id": new_id(time.time() - 7 * 86_400 + 1800)}
+    send(gateway, {"type": "lock", "user_id": 841})
+    send(gateway, written)
+    with browser.page(address, problems_allowed=True) as page:
+        act_as(page, 841)
+        leave_unsent(page, written, days=7)
+        leave_unsent(page, post(841, "Sent last"))
+        page.reload()
+
+        def texts():
+            return sorted(one["text"] for one in gateway.get("/v1/users/841/posts?as=841")["posts"])
+
+        until(lambda: "Sent last" in texts(), 60, "the outbox is sent")
+        assert texts() == ["Only once", "Sent last"]
 
 
 def test_unsent_actions_wait_while_another_user_is_logged_in(browser, gateway, address, scratch):

@@ -1,7 +1,7 @@
 // The browser keeps every action until the gateway confirms that it is in the log, also during outages and when the page is
 // closed. An event is sent again with the same id, so it counts once.
 
-import { ask, Problem } from "./api.js";
+import { ask, Problem, query } from "./api.js";
 import { adjustClock, eventID, now, timeOf } from "./ids.js";
 
 const PREFIX = "outbox:";
@@ -136,7 +136,7 @@ function refuse(event, problem) {
 /** Whether an old event has created its post, and only the answer was lost. */
 async function isThere({ user_id: user, id }) {
   try {
-    await ask(`posts/${encodeURIComponent(`${user}-${id}`)}`);
+    await ask(query(`posts/${encodeURIComponent(`${user}-${id}`)}`, { as: String(user) }));
     return true;
   } catch (problem) {
     if (problem.status !== 404) throw problem;

@@ -61,8 +61,13 @@ function sampleOffer(reload) {
   return make("div", { class: "step" }, make("p", {}, "Fill your timeline with six sample users and their posts."), add);
 }
 
+/** The unsaved name of each user, because the card is rebuilt with its page. */
+const typedNames = new Map();
+
 function nameForm() {
   const name = make("input", { dir: "auto", maxlength: 40, pattern: ".*\\S.*", autocomplete: "name", required: true });
+  name.value = typedNames.get(me()) ?? "";
+  name.addEventListener("input", () => typedNames.set(me(), name.value));
   /** @param {Event} event */
   function onsubmit(event) {
     event.preventDefault();
