@@ -39,6 +39,14 @@ def unread(gateway, user):
     return gateway.get(f"/v1/users/{user}/unread")["unread"]
 
 
+def test_the_response_lists_the_fields_that_lose_a_merge(gateway):
+    edit = {"type": "edit", "user_id": 90, "post_id": send(gateway, "post", 90, text="a"), "text": "b"}
+    profile = {"type": "profile", "user_id": 90, "bio": "b"}
+    for event, more, lost in ((edit, {"attachments": []}, "text"), (profile, {"name": "N"}, "bio")):
+        assert "superseded_fields" not in gateway.post(event)
+        assert gateway.post(event | more | {lost: "c", "id": new_id(time.time() - 30)})["superseded_fields"] == [lost]
+
+
 def test_a_late_action_is_refused_unless_it_is_a_retry(gateway):
     common = {"user_id": 10, "target_id": 11, "post_id": send(gateway, "post", 10, text="a")}
     pairs = [({"type": kind}, {"type": f"un{kind}"}) for kind in ("like", "share", "follow")]

@@ -11,6 +11,8 @@ struct Batch {
     /// The id that it gets if it has none.
     var newID: EventID
     var result: Result<EventCheck.Accepted, Refusal>
+    /// The fields of an accepted edit or profile that lose to newer values.
+    var supersededFields: [String] = []
   }
 
   let body: [UInt8]
@@ -129,6 +131,8 @@ struct Batch {
   }
 
   mutating func refuse(_ number: Int, with refusal: Refusal) { entries[number].result = .failure(refusal) }
+
+  mutating func note(supersededFields: [String], of number: Int) { entries[number].supersededFields = supersededFields }
 
   mutating func replace(_ number: Int, with accepted: EventCheck.Accepted) {
     entries[number].result = .success(accepted)

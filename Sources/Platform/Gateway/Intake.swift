@@ -202,7 +202,7 @@ final class Intake {
       switch entry.result {
       case .success(let event):
         accepted.append((place, entry.range, event))
-        submission.add(event.event, to: event.route.topic)
+        submission.add(event.event, to: event.route.topic, supersededFields: entry.supersededFields)
         facts.noteAccepted(event.event)
         guard let copy = event.event.lastingCopy else { continue }
         let record = EventCheck.Accepted(event: copy, route: copy.route(counts), value: copy.json)

@@ -18,6 +18,7 @@ final class Submission {
     var outcome = Outcome.underWay
     /// That of the event's `lastingCopy`. Nil if it has none.
     var copyOutcome: Outcome?
+    var supersededFields: [String] = []
 
     /// An event counts as stored only together with its copy.
     var refusal: Refusal? {
@@ -48,8 +49,8 @@ final class Submission {
   }
 
   /// Adds the next event of the request.
-  func add(_ event: Event, to topic: SocialTopic) {
-    var entry = Entry(id: event.id, topic: topic)
+  func add(_ event: Event, to topic: SocialTopic, supersededFields: [String] = []) {
+    var entry = Entry(id: event.id, topic: topic, supersededFields: supersededFields)
     switch event.type {
     case .post, .comment, .share: entry.author = event.user
     default: break
@@ -132,6 +133,12 @@ final class Submission {
       JSONWriter.write(Int64(partition), to: &text)
       text.append(UInt8(ascii: "@"))
       JSONWriter.write(offset, to: &text)
+    }
+    if !entry.supersededFields.isEmpty {
+      json.name("superseded_fields")
+      json.open("[")
+      for field in entry.supersededFields { json.plain { $0.append(contentsOf: field.utf8) } }
+      json.close("]")
     }
     json.close("}")
   }

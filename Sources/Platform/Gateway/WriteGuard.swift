@@ -147,6 +147,9 @@ struct WriteGuard: Sendable {
         case .stamped where event.type == .save: break
         case .stamped(let stamp): event = try batch.assign(.gatewayStamp, stamp, to: number)
         }
+        if isSuspect, event.type == .edit || event.type == .profile {
+          batch.note(supersededFields: facts.registers.supersededFields(of: event, now: now), of: number)
+        }
         facts.learn(event, arrival: now)
         facts.registers.learn(event.ordered, arrival: now)
         facts.handles.learn(event, arrival: now)
@@ -154,6 +157,23 @@ struct WriteGuard: Sendable {
         batch.refuse(number, with: error)
       }
     }
+  }
+}
+
+extension Registers {
+  /// The JSON names of the fields of an edit or a profile that already have newer values.
+  fileprivate func supersededFields(of event: Event, now: Int64) -> [String] {
+    var names: [String] = []
+    event.forEachRegister { register in
+      guard let current = versions[register], current.stamp > event.stamp(arrival: now) else { return }
+      switch register {
+      case .text: names.append("text")
+      case .bond: names.append("attachments")
+      case .profile(_, let field): names.append(field.rawValue)
+      case .replyLimit: break
+      }
+    }
+    return names.sorted()
   }
 }
 
