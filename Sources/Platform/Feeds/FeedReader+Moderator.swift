@@ -60,7 +60,7 @@ extension TimelineView {
     while notices.count < count, case let some = try decisions(about: user, before: position, count: count),
       let oldest = some.min()
     {
-      notices += some.filter(\.ruling.notifies).map(Notice.init(about:))
+      notices += try withoutNoOpReversals(some.filter(\.ruling.notifies)).map(Notice.init(about:))
       position = oldest.id
     }
     return notices

@@ -77,7 +77,13 @@ extension ExpectedAnswers {
 
   /// The viewer's notifications about decisions.
   public var sanctionNotices: [String] {
-    lasting.filter { $0.moderator != nil && $0.user == viewer && $0.type != "dismiss" && !$0.isByImport }.map {
+    let decisions = lasting.filter { $0.moderator != nil && $0.user == viewer && $0.type != "dismiss" }
+    func reversesNothing(_ event: CheckedEvent) -> Bool {
+      guard let reversed = ["unsuspend": "suspend", "restore": "take_down"][event.type] else { return false }
+      let sanctions = decisions.filter { $0.type == reversed && $0.about == event.about }
+      return !sanctions.contains { $0.arrival <= event.arrival || $0.time <= event.time }
+    }
+    return decisions.filter { !$0.isByImport && !reversesNothing($0) }.map {
       "\($0.type)|\($0.about.suffix(32))|\(Self.terms(of: $0))"
     }
   }

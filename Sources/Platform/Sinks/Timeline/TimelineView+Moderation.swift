@@ -117,12 +117,31 @@ extension TimelineView {
   /// The decisions that can close these reports.
   package func closings(of reports: [Report], ignoring ignored: Ruling.Kind? = nil) throws(DatabaseError) -> Closings {
     let targets: Set<Bond.Target> = Set(reports.flatMap { [$0.target, .user($0.target.user), .user($0.reporter)] })
-    let sql = "SELECT \(Decision.columns) FROM ruling WHERE user = ?1 AND target = ?2"
     var closings = Closings()
-    for decision in try rows.own(sql, each: targets, { [$0.user, $0] }, read: { Decision($1) }) {
+    for decision in try allDecisions(about: targets) {
       if decision.ruling.kind != ignored { closings.add(decision.ruling, arrival: decision.arrival) }
     }
     return closings
+  }
+
+  /// Omits each `restore` and `unsuspend` whose target had never been sanctioned.
+  package func withoutNoOpReversals(_ decisions: [Decision]) throws(DatabaseError) -> [Decision] {
+    let targets: Set<Bond.Target> = Set(decisions.filter { $0.ruling.kind == .lift }.map(\.ruling.target))
+    if targets.isEmpty { return decisions }
+    let sanctions = try allDecisions(about: targets).filter { $0.ruling.kind == .impose }
+    return decisions.filter { decision in
+      guard decision.ruling.kind == .lift else { return true }
+      return sanctions.contains { sanction in
+        // Either clock may have been wrong.
+        let isEarlier = sanction.arrival <= decision.arrival || sanction.id.milliseconds <= decision.id.milliseconds
+        return isEarlier && sanction.ruling.target == decision.ruling.target
+      }
+    }
+  }
+
+  private func allDecisions(about targets: Set<Bond.Target>) throws(DatabaseError) -> [Decision] {
+    let sql = "SELECT \(Decision.columns) FROM ruling WHERE user = ?1 AND target = ?2"
+    return try rows.own(sql, each: targets, { [$0.user, $0] }, read: { Decision($1) })
   }
 
   /// The private content of a user that a moderator may read: all of it while a report is open or a suspension holds,
