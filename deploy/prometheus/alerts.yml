@@ -430,7 +430,7 @@ groups:
           summary: 'Share group {{ $labels.group }} has given up records without a dead letter'
           description: >-
             They have reached the limit of deliveries. Read the workers' logs. To keep such records, set
-            errors.deadletterqueue.topic.name with streamsocial groups config.
+            errors.deadletterqueue.topic.name and errors.deadletterqueue.copy.record.enable with streamsocial groups config.
             Review and acknowledge the loss with streamsocial losses.
 
       - alert: RecordsDeletedUnfinished

@@ -203,6 +203,48 @@ def test_a_redrive_fits_the_size_limit_of_the_source(queue):
     assert contents[: len(jobs)] == contents[len(jobs) :]
 
 
+def test_a_redrive_keeps_the_partition_of_a_tombstone(cluster, tmp_path):
+    queue = Queue(cluster, tmp_path, partitions=2)
+    dead_letters = queue.add_dead_letters(queue.name)
+    queue.cli("produce", queue.name, given='{"partition": 1, "key": "k", "value": null}')
+    ok(*queue.command("--exec", "exit 65", "-n", 1))
+    written = queue.cli("produce", queue.name, given=queue.cli("consume", dead_letters, "-e"))
+    assert json.loads(written)["partition"] == 1
+
+
+@pytest.mark.parametrize("copies", ["false", "true"])
+def test_an_empty_dead_letter_record_is_not_redriven(queue, copies):
+    dead_letters = queue.add_dead_letters(queue.name, copies)
+    queue.cli("topics", "alter", dead_letters, "--config", "max.message.bytes=1000")
+    job = random.Random(1).randbytes(3000).hex()
+    queue.cli("produce", queue.name, "--key", "k", given=job)
+    ok(*queue.command("--exec", "exit 65", "-n", 1))
+    lines = queue.cli("consume", dead_letters, "-e") + "\nother"
+    redrive = run(PROGRAM, "produce", queue.name, "-b", queue.cluster.bootstrap, given=lines)
+    assert redrive.code == 1 and f"{dead_letters}-0 offset 0" in redrive.error
+    assert queue.cli("consume", queue.name, "-e", "--values").splitlines() == [job, "other"]
+
+
+def test_a_deleted_script_stops_the_worker_and_uses_no_attempt(queue):
+    queue.send("a", "b")
+    (queue.folder / "job.py").write_text("import os; os.remove('job.py')")
+    for _ in range(2):
+        assert queue.start("--exec", "python3 job.py", "-n", "2").wait(60) == 1
+    assert queue.next() == ("b", 1)
+
+
+def test_a_deleted_working_directory_stops_the_worker_and_uses_no_attempt(queue):
+    queue.send('rmdir "$PWD"', "touch result")
+    code = queue.start("--exec", "sh", "-n", "2").wait(60)
+    queue.folder.mkdir()
+    assert code == 1 and queue.next() == ("touch result", 1)
+
+
+def test_seek_lists_a_repeated_topic_once(queue):
+    words = ["--share", "--to", "start", "--topics", f"{queue.name},{queue.name}", "--output", "json"]
+    assert len(json.loads(queue.cli("groups", "seek", queue.name, *words))) == 1
+
+
 def test_advice_with_two_commands_puts_only_the_last_on_its_own_line(queue):
     queue.send("a")
     ok(*queue.command("--exec", "false", "-n", 5))
@@ -212,7 +254,7 @@ def test_advice_with_two_commands_puts_only_the_last_on_its_own_line(queue):
         return [line for line in lines if f"groups config {queue.name}" in line]
 
     (command,) = until(commands, 60, "the alert fires")
-    assert "`" not in command
+    assert "`" not in command and "copy.record.enable=true" in command
 
 
 def test_the_input_stays_complete_when_the_worker_is_killed(queue):

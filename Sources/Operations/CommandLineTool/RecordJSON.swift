@@ -51,7 +51,8 @@ package enum RecordJSON {
         }
         if time >= 0 { record.timestamp = Int64(time) }
       // `consume` prints these, too. Here the command decides the topic, and the broker the offset.
-      case "topic", "delivery_count": break
+      case "topic": record.topic = value.string ?? ""
+      case "delivery_count": break
       case "offset": record.offset = Int64(value.integer ?? -1)
       case "saved_topic": throw RecordInputError(reason: "this is a saved topic, which `topics restore` reads")
       case "transaction_of_producer", "commit_of_producer":

@@ -9,7 +9,9 @@ extension AlertRule {
       return .bad(
         nil, "\(title(group)) has given up \(records(dropped)) without a dead letter",
         "read its workers' logs\(acknowledgement(group, context)). To keep such records, set a dead-letter topic: "
-          + command("config", group, context, " errors.deadletterqueue.topic.name=dlq.NAME"))
+          + command(
+            "config", group, context,
+            " errors.deadletterqueue.topic.name=dlq.NAME errors.deadletterqueue.copy.record.enable=true"))
     }
   }
 

@@ -112,7 +112,7 @@ enum GroupSeek {
         throw await SharedOptions.explained(error, topic: name, arguments)
       }
     }
-    return result.sorted()
+    return Set(result).sorted()
   }
 
   private static func offsets(

@@ -83,6 +83,13 @@ enum Produce {
         Terminal.write(out, to: 1)
       }
     }
+    guard sender.skipped == 0 else {
+      throw ClusterError(
+        .notPossible,
+        "skipped \(TopicSave.records(sender.skipped)) without content, and wrote all others. Their __dlq.errors.* "
+          + "headers locate the originals. To keep the content, set errors.deadletterqueue.copy.record.enable=true "
+          + "for the group, and give the dead-letter topic the max.message.bytes of its source")
+    }
     return .success
   }
 
@@ -186,6 +193,8 @@ enum Produce {
 
   /// Adds key, headers and partition from the options, and writes the records.
   private struct Sender {
+    /// The number of dead-letter records that could not be redriven.
+    private(set) var skipped = 0
     private var writer: TopicWriter
     private let arguments: Arguments
     /// Nil until a record brings a timestamp of its own.
@@ -213,7 +222,7 @@ enum Produce {
 
     /// Returns the records with partition and offset, partition by partition.
     mutating func send(_ records: [RecordFields]) async throws -> [RecordFields] {
-      let records = records.map(filled)
+      let records = records.compactMap { redriven($0) }.map(filled)
       if !arguments[allowExpired] { try await checkAge(of: records) }
       let places = try await writer.write(records.map { TopicWriter.Record($0) })
       written += places.count
@@ -255,6 +264,23 @@ enum Produce {
       }
       if !hasWarned { Terminal.printError("warning: \(text)") }
       hasWarned = true
+    }
+
+    /// Gives a dead-letter record its original's partition. Nil if it has no content.
+    private mutating func redriven(_ record: RecordFields) -> RecordFields? {
+      guard let original = RedrivenRecord(record, to: writer.topic.name) else { return record }
+      guard original.hasContent else {
+        skipped += 1
+        Terminal.printError(
+          "warning: skipping \(record.topic)-\(record.partition ?? 0) offset \(record.offset), which has no copy of "
+            + "the failed record")
+        return nil
+      }
+      var record = record
+      if record.partition != nil {
+        record.partition = writer.topic.partitions.first { $0.id == original.partition }?.id
+      }
+      return record
     }
 
     private func filled(_ record: RecordFields) -> RecordFields {

@@ -25,6 +25,9 @@ struct JobCommand: Sendable {
   static let rejectingCode: Int32 = 65
   /// The system limits the size of a variable.
   private static let longestKeyBytes = 64 << 10
+  private static let scriptSuffixes = [
+    "sh": ".sh", "bash": ".sh", "python": ".py", "node": ".js", "ruby": ".rb", "perl": ".pl", "php": ".php",
+  ]
 
   /// Blocks while the shell parses the command and prints any syntax error, which would fail every job.
   static func hasValidSyntax(_ text: String) throws(ClusterError) -> Bool {
@@ -35,20 +38,34 @@ struct JobCommand: Sendable {
   /// Blocks, and throws if it can tell without a record that any job would fail.
   func checkEnvironment() throws(ClusterError) {
     try Self.checkOutputs()
-    guard let program else { return }
+    guard let program = literalWords.first else { return }
     let lookUp = #"p=$(command -v -- \#(program)) && case $p in */*) [ -f "$p" ] && [ -x "$p" ]; esac"#
     guard try Self.shellSucceeds(["-c", lookUp], input: []) else {
       throw Self.stop(because: "the shell cannot run the command of --exec: \(program) is missing or not executable")
     }
+    if let script, try !Self.shellSucceeds(["-c", "[ -r \(script) ] || command -v \(script) >/dev/null"], input: []) {
+      throw Self.stop(because: "cannot run the command of --exec: \(script) is missing or not readable")
+    }
   }
 
-  /// Nil unless the text is a simple command with a literal name. Others may handle a missing program themselves.
-  private var program: Substring? {
-    guard !text.contains(where: ";&|(\n".contains),
-      let name = text.split(separator: " ").first(where: { $0 != "exec" }), !name.hasPrefix("-"),
-      name.allSatisfy({ $0.isLetter || $0.isNumber || "_-+./~".contains($0) })
+  /// The words of a simple command, up to the first option or expansion. Other commands may handle a missing program
+  /// themselves.
+  private var literalWords: [Substring] {
+    guard !text.contains(where: ";&|(\n".contains) else { return [] }
+    let words = text.split(separator: " ").drop { $0 == "exec" }
+    let literal = words.prefix { word in
+      !word.hasPrefix("-") && word.allSatisfy { $0.isLetter || $0.isNumber || "_-+./~".contains($0) }
+    }
+    return Array(literal)
+  }
+
+  /// The file in a command such as `python3 job.py`. If it is missing, the exit code looks like a failed job's.
+  private var script: Substring? {
+    let words = literalWords
+    guard words.count > 1, let name = words[0].split(separator: "/").last,
+      let suffix = Self.scriptSuffixes[String(name.filter { !$0.isNumber && $0 != "." })], words[1].hasSuffix(suffix)
     else { return nil }
-    return name
+    return words[1]
   }
 
   /// Blocks until the command has ended. Throws if the worker's environment has failed, so that any job would fail.
@@ -73,8 +90,12 @@ struct JobCommand: Sendable {
     case .code(126), .code(127):
       try checkEnvironment()
       return .cannotRun(reason: "\(end)")
-    // A service manager may signal the command together with the worker.
-    default: return shutdown.hasBegun ? .interrupted : .failed(reason: "\(end)")
+    default:
+      // A service manager may signal the command together with the worker.
+      guard !shutdown.hasBegun else { return .interrupted }
+      try Self.checkWorkingDirectory()
+      if script != nil { try checkEnvironment() }
+      return .failed(reason: "\(end)")
     }
   }
 
@@ -84,6 +105,13 @@ struct JobCommand: Sendable {
 
   private static func checkOutputs() throws(ClusterError) {
     if let failure = WorkerOutput.all.compactMap(\.failure).first { throw stop(because: failure) }
+  }
+
+  /// A deployment may delete it. That matters only after a failure, because not every command uses it.
+  private static func checkWorkingDirectory() throws(ClusterError) {
+    let path = getcwd(nil, 0)
+    if path == nil, errno == ENOENT { throw stop(because: "the working directory was deleted") }
+    free(path)
   }
 
   private static func shellSucceeds(_ arguments: [String], input: [UInt8]) throws(ClusterError) -> Bool {
