@@ -115,6 +115,19 @@ def test_a_loss_survives_a_restart_and_a_restore(start_cluster, buckets):
     assert lost_ranges(next_backup(cluster)) == []
 
 
+@needs_store
+def test_a_dropped_job_is_still_reported_after_a_restore(start_cluster, buckets):
+    cluster = with_posts(start_cluster(brokers=1, tolerates_loss=True, properties=backup_properties(next(buckets))))
+    cli(cluster, "consume", "posts", "--share-group", "payers", "--exec", "grep -v pay100", "-n", "7")
+    assert next_backup(cluster)["exceptions"] == []
+    cli(cluster, "restore", "--check")
+    cluster.down()
+    shutil.rmtree(cluster.log_directory(1))
+    cli(cluster, "restore")
+    cluster.up()
+    assert "dropped (share group payers)" in run(PROGRAM, "losses", "--data-dir", cluster.directory).text
+
+
 def corrupt(cluster, broker, *values):
     cluster.tolerates_loss = True
     for segment in cluster.log_directory(broker).glob("posts-0/*.log"):

@@ -79,7 +79,7 @@ struct BucketTool {
       let report = try get("\(layout.reports)\(broker.id)").flatMap { try? BackupReport($0.bytes) }
       return LossSet(encoded: report?.losses ?? [])
     }
-    return LossSet(merging: copies).lost.filter { $0.group == nil }
+    return LossSet(merging: copies).lost
   }
 
   /// The settings in the files of the image's brokers. Missing and damaged ones are left out.

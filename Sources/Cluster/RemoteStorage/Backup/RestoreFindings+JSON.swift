@@ -104,7 +104,7 @@ extension DataLoss {
     return [
       "topic": topic.json, "partition": partition.json, "first_offset": offsets.lowerBound.rawValue.json,
       "last_offset": last.rawValue.json, "count": count.json, "cause": cause.rawValue.json,
-      "detected_at_ms": detectedAt.json,
+      "detected_at_ms": detectedAt.json, "group": group.json,
     ]
   }
 
@@ -115,6 +115,7 @@ extension DataLoss {
     let end = max(start, Offset(number("last_offset")) + 1)
     let cause = Cause(rawValue: row.word("cause")) ?? .unknown
     self.init(cause, name, start..<end, count: number("count"), at: number("detected_at_ms"))
+    group = row["group"]?.string
   }
 }
 

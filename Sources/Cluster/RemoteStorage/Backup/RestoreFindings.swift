@@ -62,7 +62,9 @@ package struct RestoreFindings: Equatable, Sendable {
   package var hasLoss: Bool { partitions.contains { !$0.lost.isEmpty } }
 
   package var exceptions: [String] {
-    var lines = dataLoss.map { "\($0.place): lost on the brokers' disks (\($0.cause.rawValue))" }
+    // Jobs that a share group did not finish are no gap in the backup.
+    let onDisks = dataLoss.filter { $0.group == nil }
+    var lines = onDisks.map { "\($0.place): lost on the brokers' disks (\($0.cause.rawValue))" }
     for partition in partitions {
       for range in partition.lost {
         lines.append("\(partition.name): offsets \(range.lowerBound) to \(range.upperBound - 1) are missing or damaged")

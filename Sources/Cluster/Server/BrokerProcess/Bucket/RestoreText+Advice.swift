@@ -43,7 +43,7 @@ extension RestoreText {
         A restore without these records: \(command.typed) --read-all --allow-loss
         """
     }
-    if !findings.dataLoss.isEmpty {
+    if findings.dataLoss.contains(where: { $0.group == nil }) {
       return "the cluster has lost records. Nothing was changed. To review and acknowledge that: "
         + clusterCommand("losses")
     }
