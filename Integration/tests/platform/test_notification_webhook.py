@@ -282,8 +282,9 @@ def test_machines_on_postgres_share_the_work_and_take_it_over(start_cluster, rec
 def test_a_backlog_on_postgres_takes_less_than_a_statement_for_each_notification(start_cluster, receiver):
     settings = "-F -c shared_preload_libraries=pg_stat_statements"
     with contextlib.closing(Postgres(free_port(), settings=settings)) as server:
+        app = App(start_cluster(brokers=1), receiver)
         options = [*receiver.options, "--database", address(server.port)]
-        app = App(start_cluster(brokers=1, platform=True, options=options), receiver)
+        app.run("platform", "--detach", "--gateway-port", app.gateway.port, *options)
         until(lambda: app.sender()["state"] == "sending", 120, "the sender has its partitions")
         authors = [f"author{number}" for number in range(100)]
         posts = [answer["post_id"] for answer in app.gateway.post(*(post(author, "Hello") for author in authors))]
