@@ -192,6 +192,10 @@ public final class PartitionFile {
       isStale = false
     }
     do throws(DatabaseError) {
+      if !hasWritten, retention != nil {
+        // The generation's own connection would sort a large table in memory.
+        try Connection(path: connection.path, .update).execute(NotificationRetention.index)
+      }
       if !hasWritten || careful > 0 { try generation.noteAttempt() }
       hasWritten = true
       try connection.execute("BEGIN IMMEDIATE")
