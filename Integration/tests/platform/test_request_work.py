@@ -1,0 +1,269 @@
+"""No request gets more expensive with the app's age or a user's fame. The tests count database work, not time."""
+
+import contextlib
+import http.client
+import itertools
+import json
+import os
+import re
+import sys
+import urllib.parse
+from unittest import mock
+
+import pytest
+from playwright.sync_api import expect
+
+from support.api import API
+from support.cluster import Cluster
+from support.measurement.database_work import PostgresWork, SQLiteWork
+from support.monitoring.browser import Browser
+from support.paths import ROOT
+from support.platform.history import ORDINARY, PRIVATE, STAR, TROLL, VETERAN, History, event, fans, post_id
+from support.platform.platform_processes import Consumer, Gateway
+from support.waiting import until
+
+pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="skipped: needs LD_PRELOAD")
+
+PATHS = json.loads((ROOT / "Sources/Platform/Gateway/openapi.json").read_text())["paths"]
+CONSUMERS = ("timeline", "search-index", "notifications", "analytics", "recommendations")
+USERS = (ORDINARY, VETERAN, STAR, PRIVATE)
+
+# The permitted factor, and an allowance for the gateway's background queries. B-trees get deeper, so pages grow more.
+LIMITS = {"statements": (2, 30), "steps": (2, 500), "rows": (2, 50), "pages": (3, 100), "buffers": (3, 100)}
+
+# These rely on a cache. All other routes are measured with `after`, which bypasses the caches.
+CACHED = {"/v1/users/{user}", "/v1/handles/{handle}"}
+
+# Requests that may grow, by a pattern, with the reason.
+EXEMPT = {
+    rf"/v1/users/({VETERAN}|{STAR}|{PRIVATE})/export": "the response has the user's whole history",
+    rf"/v1/users/({VETERAN}|{STAR}|{PRIVATE})/unread": "it stops at 100, which the small history does not reach",
+    rf"/v1/users/{PRIVATE}/notifications": "the small history does not fill a page; an entry checks up to 500 requests",
+    r"/v1/search\?q=&": "it skips the comments that are newer than the page's posts",
+}
+
+
+def excess(before, after, limits=LIMITS):
+    """The counters that have grown too much."""
+    return {
+        name: (before[name], after[name])
+        for name, (factor, allowance) in limits.items()
+        if name in before and after[name] > factor * before[name] + allowance
+    }
+
+
+class App:
+    def __init__(self, gateway, database):
+        self.gateway, self.database = gateway, database
+        self.history = History()
+        self.viral = post_id(self.history.viral)
+        self.newcomers = itertools.count(100_000)
+
+    def send(self, *batches):
+        """Returns when all consumers have the events."""
+        for batch in batches:
+            ends = {}
+            for start in range(0, len(batch), 500):
+                answers = self.gateway.ask("POST", "/v1/events", json.dumps(batch[start : start + 500]))[2]
+                for answer in answers:
+                    assert "at" in answer, answer
+                    ends[answer["at"].split("@")[0]] = answer["at"]
+            paths = ("users/99", "search", "users/99/unread", "counts", "users/99/recommendations")
+            for path, end in itertools.product(paths, ends.values()):
+                self.gateway.get(f"/v1/{path}?after={end}")
+            self.after = max(ends.values())
+
+    def requests(self, path, operation):
+        """A target for each combination of the parameters' samples."""
+        samples = {
+            "user": USERS,
+            "as": (ORDINARY, STAR),
+            "post": (post_id(self.history.plain), self.viral),
+            "handle": (f"user{ORDINARY}", f"user{STAR}"),
+            "q": ("", "today", "to", "needle", "missing", "item", "#sun", f"from:{ORDINARY}", f"from:{VETERAN}"),
+            "limit": (10,),
+        }
+        if path == "/v1/people":
+            samples["q"] = ("ada", "fan100", "missing")
+        if path == "/v1/search":
+            samples["as"] = (STAR,)
+        if path == "/v1/moderation/decisions":
+            samples["user"] = (None, fans(0)[1])
+        if path == "/v1/stream":
+            samples = {"home": USERS}
+        if path not in CACHED:
+            samples["after"] = ("user-actions-0@0",)
+        parameters = [one for one in operation.get("parameters", []) if one["name"] in samples or one.get("required")]
+        names = [one["name"] for one in parameters]
+        assert samples.keys() >= set(names), f"add samples for the required parameters of {path}"
+        for values in itertools.product(*(samples[name] for name in names)):
+            chosen = dict(zip(names, values, strict=True))
+            query = {name: value for name, value in chosen.items() if value is not None and f"{{{name}}}" not in path}
+            yield f"{path.format(**chosen)}?{urllib.parse.urlencode(query)}"
+
+    def request(self, method, target):
+        body = None
+        if target.startswith("/v1/events"):
+            user = next(self.newcomers)
+            events = [event("like", user, post_id=self.viral), event("follow", user, target_id=STAR)]
+            body = json.dumps([*events, event("edit", STAR, post_id=self.viral, text="Big news")])
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.gateway.port, timeout=120)) as connection:
+            connection.request(method, target, body)
+            response = connection.getresponse()
+            content = response.readline() if "event-stream" in response.headers["Content-Type"] else response.read()
+            assert 200 <= response.status < 207, (method, target, content)
+
+    def work(self, target, method="GET", baseline=None, limits=LIMITS):
+        """The minimum of several requests, because background queries and cache refreshes only add work."""
+        least = {}
+        for _ in range(5 if baseline else 2):
+            before = self.database.total()
+            self.request(method, target)
+            spent = {name: total - before[name] for name, total in self.database.total().items()}
+            least = {name: min(count, least.get(name, count)) for name, count in spent.items()}
+            if baseline and not excess(baseline, least, limits):
+                break
+        return least
+
+    def work_of_all_routes(self, baselines):
+        self.database.vacuum()
+        return {
+            (method, target): self.work(target, method.upper(), baselines.get((method, target)))
+            for path, operations in PATHS.items()
+            for method, operation in operations.items()
+            for target in self.requests(path, operation)
+            if not any(re.match(pattern, target) for pattern in EXEMPT)
+        }
+
+    def pages(self, text):
+        """The texts on each page of a search."""
+        pages, cursor = [], {}
+        while len(pages) < 100:
+            page = API(self.gateway.port).get("/v1/search", q=text, limit=20, **cursor)
+            pages.append([post["text"] for post in page["posts"]])
+            if page["next"] is None:
+                return pages
+            cursor = {"before": page["next"]}
+        pytest.fail(f"the search for {text} does not end")
+
+
+@pytest.fixture(scope="module", params=["sqlite", "postgres"])
+def app(request, engine, scratch):
+    """An app with ten periods of history. `small` and `large` have the work after the first one and after all."""
+    directory = scratch / request.param
+    directory.mkdir()
+    with contextlib.ExitStack() as stack:
+        cluster = stack.enter_context(Cluster(scratch / f"cluster-{request.param}", engine=engine, brokers=1))
+        database = SQLiteWork(directory) if request.param == "sqlite" else PostgresWork()
+        stack.callback(database.close)
+        with mock.patch.dict(os.environ, database.consumer_environment):
+            consumers = [Consumer(group, cluster, directory) for group in CONSUMERS]
+        for consumer in consumers:
+            stack.callback(consumer.kill)
+        if request.param == "postgres":
+            # Otherwise the gateway's role could become the owner of the shared tables.
+            until(lambda: database.server.sql("SELECT to_regclass('streamsocial_timeline_1.post')"), 120, "the schema")
+        with mock.patch.dict(os.environ, database.gateway_environment):
+            gateway = Gateway(cluster.bootstrap, directory)
+        stack.callback(gateway.kill)
+        until(lambda: gateway.ask("GET", "/v1/users/99")[0] == 200, 120, "the results are readable")
+
+        app = App(gateway, database)
+        app.send(*app.history.present(), *app.history.period(0))
+        limit = event("limit_replies", STAR, post_id=app.viral, repliers="followers")
+        app.send([event("block", STAR, target_id=TROLL), limit])
+        app.small = app.work_of_all_routes({})
+        periods = [app.history.period(age) for age in range(1, 10)]
+        app.send(*(list(itertools.chain(*batches)) for batches in zip(*periods, strict=True)))
+        app.large = app.work_of_all_routes(app.small)
+        yield app
+
+
+def test_no_route_does_more_work_with_ten_times_the_history(app):
+    grown = [f"{key}: {found}" for key in app.small if (found := excess(app.small[key], app.large[key]))]
+    assert not grown, "\n".join(grown)
+
+
+def test_the_counters_notice_a_request_that_reads_more(app):
+    few, many = (app.work(f"/v1/users/{VETERAN}/posts?limit={limit}") for limit in (10, 200))
+    assert excess(few, many).keys() >= few.keys() - {"statements"}
+
+
+def test_blocks_and_a_reply_limit_at_most_double_the_work_of_a_viral_post(app):
+    author, reader, crowd = 70, 71, [*fans(0), *fans(1), *fans(2)]
+    post = event("post", author, app.history.start + 3000, text="Bigger news")
+    viral = post_id(post)
+    app.send([post, *(event("follow", reader, target_id=user) for user in (author, VETERAN))])
+    replies = [event("comment", fan, app.history.start + 2000 + fan, post_id=viral, text="Yes") for fan in crowd]
+    app.send(replies + [event(kind, fan, post_id=viral) for fan in crowd for kind in ("like", "share")])
+    app.send([event("follow", fan, target_id=author) for fan in crowd])
+    paths = (f"users/{reader}/timeline", f"users/{author}", f"users/{author}/followers", f"posts/{viral}/likes")
+    plain = {path: app.work(f"/v1/{path}") for path in paths}
+    twice = {name: (2, allowance) for name, (_, allowance) in LIMITS.items()}
+
+    for events, comments in [
+        ([event("block", author, target_id=crowd[0])], 269),
+        ([event("block", user, target_id=author) for user in (*range(5000, 6500), crowd[1])], 268),
+        ([event("limit_replies", author, post_id=viral, repliers="followers")], 268),
+    ]:
+        app.send(events)
+        for query in (f"after={app.after}", ""):
+            assert app.gateway.get(f"/v1/posts/{viral}?{query}")["post"]["comments"] == comments
+            assert app.gateway.get(f"/v1/users/{author}?{query}")["user"]["followers"] == comments + 1
+        for path in paths:
+            work = app.work(f"/v1/{path}", baseline=plain[path], limits=twice)
+            assert not excess(plain[path], work, twice), path
+
+    def notification():
+        inbox = app.gateway.get(f"/v1/users/{author}/notifications")["notifications"]
+        return next(one for one in inbox if one["kind"] == "comment")
+
+    assert notification()["people"] == notification()["people"] == 268
+    inbox = f"/v1/users/{author}/notifications"
+    uncached = app.work(f"{inbox}?after={app.after}")
+    assert excess(app.work(inbox), uncached), "the cache saves most of the work"
+    # The counts are cached now. Names change at once, and the counts follow.
+    app.send([event("hide", author, post_id=post_id(replies[-1])), event("block", crowd[-2], target_id=author)])
+    assert notification()["names"] == [crowd[-3], crowd[-4], crowd[-5]]
+    until(lambda: notification()["people"] == 266, 120, "the inbox's count is refreshed")
+    until(lambda: app.gateway.get(f"/v1/posts/{viral}")["post"]["comments"] == 266, 120, "the count is refreshed")
+
+
+@pytest.fixture(scope="module")
+def buried(app):
+    """Texts that a search for `zebra` does not reach within one budget."""
+    texts = [f"old zebra{number}" for number in range(48)]
+    then = app.history.start - 50_000
+    app.send([event("post", 81 if number % 4 else 82, then - number, text=text) for number, text in enumerate(texts)])
+    if isinstance(app.database, PostgresWork):
+        # Empty slices stand for those without a match.
+        newest = int(app.history.start * 1000) + 10**8
+        slices = f"SELECT -n, 20000, {newest} + n, {newest} + n FROM generate_series(1, 1000) n"
+        app.database.server.sql(f"INSERT INTO streamsocial_search_index_1.slice {slices}")
+        app.send([event("post", 84, text="zebu") for _ in range(1000)])
+    else:
+        # They have the same indexed prefix, and are in the partition that has too many terms to expand `zebra`.
+        app.send([event("post", 84, text="zebu") for _ in range(5100)])
+    return texts
+
+
+def test_a_search_that_runs_out_of_budget_continues_at_its_cursor(app, buried):
+    pages = app.pages("zebra")
+    assert pages[0] == [] and list(itertools.chain(*pages)) == buried
+    assert app.pages("from:82") == [buried[::4]]
+    assert list(itertools.chain(*app.pages("old-zebra4"))) == [buried[4], *buried[40:]]
+
+
+@pytest.mark.long
+def test_the_web_app_follows_the_cursor_of_a_search(app, buried):
+    address = f"http://127.0.0.1:{app.gateway.port}/#/search?q=zebra"
+    with contextlib.closing(Browser()) as browser, browser.page(address) as page:
+        expect(page.get_by_text(buried[-1])).to_be_visible(timeout=120_000)
+        page.fill("#query", "zebra nothing")
+        expect(page.get_by_text("No post has all of these words.")).to_be_visible(timeout=120_000)
+
+
+def test_a_search_by_author_keeps_the_order_within_a_millisecond(app):
+    texts = [str(number) for number in range(70)]
+    app.send([event("post", 90, app.history.start, text=text) for text in texts])
+    assert list(itertools.chain(*app.pages("from:90"))) == texts[::-1]
