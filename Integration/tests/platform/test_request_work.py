@@ -221,7 +221,7 @@ def test_blocks_and_a_reply_limit_at_most_double_the_work_of_a_viral_post(app):
     assert notification()["people"] == notification()["people"] == 268
     inbox = f"/v1/users/{author}/notifications"
     uncached = app.work(f"{inbox}?after={app.after}")
-    assert excess(app.work(inbox), uncached), "the cache saves most of the work"
+    until(lambda: excess(app.work(inbox), uncached), 120, "the cache saves most of the work")
     # The counts are cached now. Names change at once, and the counts follow.
     app.send([event("hide", author, post_id=post_id(replies[-1])), event("block", crowd[-2], target_id=author)])
     assert notification()["names"] == [crowd[-3], crowd[-4], crowd[-5]]

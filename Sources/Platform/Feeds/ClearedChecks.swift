@@ -32,7 +32,7 @@ public final class ClearedChecks: Sendable {
     var hiddenPeople: CountCache<InboxView.Group, Int64>.Access { access(checks.hiddenPeople) }
 
     private func access<Key, Value>(_ cache: CountCache<Key, Value>) -> CountCache<Key, Value>.Access {
-      .init(cache: cache, now: now, bypassesCache: repeatsChecks)
+      .init(cache: cache, now: now, clock: checks.clock, bypassesCache: repeatsChecks)
     }
 
     /// The items that need their check.
@@ -59,8 +59,10 @@ public final class ClearedChecks: Sendable {
   private let corrections = CountCache<PostID, Feed.Correction>()
   private let profiles = CountCache<ProfileCounts.Key, ProfileCounts>()
   private let hiddenPeople = CountCache<InboxView.Group, Int64>()
+  private let clock: (@Sendable () -> Int64)?
 
-  public init() {}
+  /// `clock` is that of `access`. Without it, requests take no time.
+  public init(clock: (@Sendable () -> Int64)? = nil) { self.clock = clock }
 
   /// `nanoseconds` is a monotonic clock. An answer that must include a certain event `repeatsChecks`.
   public func access(at nanoseconds: Int64, repeatsChecks: Bool) -> Access {

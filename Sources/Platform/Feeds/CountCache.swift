@@ -13,8 +13,9 @@ final class CountCache<Key: Hashable & Sendable, Value: Sendable>: Sendable {
   /// The cache as one request sees it.
   struct Access {
     let cache: CountCache
-    /// Monotonic nanoseconds.
+    /// The request's start, in monotonic nanoseconds.
     let now: Int64
+    let clock: (@Sendable () -> Int64)?
     let bypassesCache: Bool
 
     /// Nil if the caller must compute the value. While one request refreshes it, the others get the expired one.
@@ -30,8 +31,10 @@ final class CountCache<Key: Hashable & Sendable, Value: Sendable>: Sendable {
 
     /// `work` is about the number of users or posts that had to be looked up.
     func store(_ value: Value, for key: Key, work: Int) {
+      // Counted from the request's start, a value could expire before an overloaded gateway has computed it.
+      let finishedAt: Int64 = clock?() ?? now
       let entry = CountLifetime.nanoseconds(forWork: work).map {
-        Entry(value: value, computedAt: now, expiresAt: now + $0)
+        Entry(value: value, computedAt: now, expiresAt: finishedAt + $0)
       }
       cache.entries.withLock { entries in
         if let newer = entries[key], newer.computedAt > now { return }

@@ -66,7 +66,7 @@ final class Answers {
   private var cache: [Key: Found] = [:]
   /// The last progress that a database has told, and when it was asked.
   private var lastProgress: [Sink: (progress: [PartitionName: SocialReader.Progress], time: Int64)] = [:]
-  private let cleared = ClearedChecks()
+  private let cleared = ClearedChecks(clock: { MonotonicClock.nanoseconds })
   private let popularPosts = PopularPostMemory()
   private var lastComplaint = ""
   /// Requests that have no answer yet.
