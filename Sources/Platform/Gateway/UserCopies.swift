@@ -25,8 +25,8 @@ final class UserCopies: @unchecked Sendable {
   private static let maximumExports = 256
   private static let maximumThreads = 3
   private static let maximumBytes = 256 << 20
-  /// Until then, a failure gets its own HTTP status.
-  private static let longestSilence = TimeSpan.seconds(5)
+  /// Until then, a failure gets its own HTTP status. Connecting to the brokers times out after 5 s.
+  private static let longestSilence = TimeSpan.seconds(8)
   private static let headers: [(name: String, value: String)] = [
     ("Content-Type", "application/x-ndjson"), ("Content-Disposition", "attachment; filename=\"export.jsonl\""),
   ]
