@@ -156,11 +156,17 @@ def test_concurrent_exports_have_each_event_once_and_in_order(small_cluster, gat
             assert ids == [one["id"] for one in events if one["user_id"] == user]
 
 
-@pytest.mark.parametrize("recovers", [True, pytest.param(False, marks=pytest.mark.long)])
-def test_a_slow_export_responds_before_it_is_ready(small_cluster, gateway, recovers):
-    produce(small_cluster, [event("post", 7, text="hello")])
+@pytest.mark.long
+@pytest.mark.parametrize("recovers", [True, False])
+def test_a_slow_export_responds_before_it_is_ready(start_cluster, request, recovers):
+    cluster = start_cluster()
+    cluster.create_topic("user-actions", 1, 1, [("retention.ms", "-1")])
+    produce(cluster, [event("post", 7, text="hello")])
+    leader = cluster.leader("user-actions")
+    gateway = Gateway(cluster.servers(leader % 3 + 1), cluster.directory, "--create-topics")
+    request.addfinalizer(gateway.kill)
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", gateway.port, timeout=120)) as connection:
-        broker = small_cluster.freeze(1)
+        broker = cluster.freeze(leader)
         try:
             connection.request("GET", "/v1/users/7/export")
             response = connection.getresponse()
