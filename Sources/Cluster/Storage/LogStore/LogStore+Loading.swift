@@ -60,7 +60,7 @@ extension LogStore {
       }
     }
     checkpoints.writeLostEnds(of: open)
-    try finish(replay, folders, afterPowerLoss: !hasKeptPageCache)
+    try finish(replay, folders)
     let knownEnds = recoveryPoints.merging(checkpoints.highWatermarksAtStart, uniquingKeysWith: max)
     shortenedLogs = Set(knownEnds.filter { open[$0]?.logEndOffset ?? .zero < $1 }.keys)
     suspectShortenedLogs(knownEnds: knownEnds)
@@ -85,9 +85,7 @@ extension LogStore {
     }
   }
 
-  private func finish(_ replay: JournalReplay, _ folders: [LogDirectory.PartitionFolder], afterPowerLoss: Bool)
-    throws(LogError)
-  {
+  private func finish(_ replay: JournalReplay, _ folders: [LogDirectory.PartitionFolder]) throws(LogError) {
     if let damage = replay.damage {
       isWhole = false
       wasJournalDamaged = true
@@ -96,15 +94,10 @@ extension LogStore {
     var suspected: [DataLoss] = []
     for (folder, offsets) in try replay.quarantineUnused(beside: folders, now: wallClock) {
       let end = open[folder.partition]?.logEndOffset ?? .zero
+      // Otherwise these records followed an append whose own fsync was interrupted, and were never acknowledged.
       if wasJournalDamaged || end < checkpoints.offsets(in: .recoveryPoint)[folder.partition] ?? .zero {
         let range = min(end, offsets.lowerBound)..<offsets.upperBound
         suspected.append(DataLoss(.journal, folder.partition, range, at: wallClock))
-      } else if afterPowerLoss, open[folder.partition]?.damaged.isEmpty == true, end < offsets.lowerBound,
-        end >= checkpoints.highWatermarksAtStart[folder.partition] ?? .zero
-      {
-        // They followed an append whose own fsync was interrupted, and were never acknowledged. They would block erasure.
-        try directory.removeFolder(named: folder.name)
-        continue
       }
       retired.strays.add(folder)
       log.warn(
