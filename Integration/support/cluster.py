@@ -313,9 +313,11 @@ def kafka_without_agent(folder: pathlib.Path) -> pathlib.Path:
 
 def is_whole(status: Mapping[str, Any], tolerates_loss: bool) -> bool:
     """Whether the cluster is healthy, or only a mirror or tolerated data loss degrades it."""
-    if not tolerates_loss and any(reason.startswith("records are lost") for reason in status.get("reasons", ())):
+    # Without fsync, a kill looks like a power failure if the kernel reclaims the page cache before the restart.
+    losses = [loss for loss in status.get("data_loss") or () if not loss["group"] and loss["cause"] != "power"]
+    if losses and not tolerates_loss:
         return False
-    tolerated = ("mirror ", "records are lost")
+    tolerated = ("mirror ", "records are lost", "records may be lost")
     if status["verdict"] != "degraded" or not any(reason.startswith(tolerated) for reason in status["reasons"]):
         return status["verdict"] == "healthy"
     partitions = [partition for topic in status["topics"] for partition in topic["partitions"]]

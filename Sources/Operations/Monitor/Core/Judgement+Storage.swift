@@ -19,7 +19,9 @@ extension Judgement {
     if !hung.isEmpty {
       add("disk-hung", "the disk does not respond on broker\(hung.count == 1 ? "" : "s") \(Phrase.ids(hung))")
     }
-    if !lost.isEmpty { add("data-loss", "records are lost (\(lost))") }
+    // After a suspected power failure or an unclean election, no file shows whether anything is missing.
+    let isCertain = losses.contains { !$0.isRepairing && !["power", "election"].contains($0.cause) }
+    if !lost.isEmpty { add("data-loss", "records \(isCertain ? "are" : "may be") lost (\(lost))") }
     if !corrupt.isEmpty { add("data-corrupt", "damaged records await repair (\(corrupt))") }
     return found
   }
