@@ -83,7 +83,9 @@ extension HostedPartition {
     if rules.isInternal, origin.isClient {
       return .answer(.failed(.invalidTopicException, "Cannot append to internal topic \(name.topic)"))
     }
-    if rules.isReadOnly, origin.isClient, isLeader, !flaw("clients write to a mirror") {
+    var isForbidden = rules.isReadOnly && origin.isClient && isLeader
+    if flaw("clients write to a mirror") { isForbidden = false }
+    if isForbidden {
       // A batch that was stored before the fence moves with the topic, so its producer must learn that.
       return .answer((isMirror ? nil : known(UnsafeRawBufferPointer(batch))) ?? .failed(.policyViolation, whyReadOnly))
     }

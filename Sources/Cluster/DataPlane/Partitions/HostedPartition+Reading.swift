@@ -178,9 +178,8 @@ extension HostedPartition {
 
   /// Where the log would start after a crash. If that is too early, the present start is stored soon.
   func durableStart() -> Offset {
-    guard log.durableStart < log.logStartOffset, !flaw("a deletion is acknowledged before it is stored") else {
-      return log.logStartOffset
-    }
+    guard log.durableStart < log.logStartOffset else { return log.logStartOffset }
+    if flaw("a deletion is acknowledged before it is stored") { return log.logStartOffset }
     data.storage.checkpoints.storeStartsSoon()
     return log.durableStart
   }

@@ -34,7 +34,8 @@ extension HostedPartition {
     do throws(LogError) {
       switch mark.cuts[id.partition] {
       case .tail(let offset, let epoch) where end > offset && lastRecordEpoch.map({ $0 <= epoch }) == true:
-        if !flaw("a cut leaves the old records") { try log.truncate(to: offset) }
+        if flaw("a cut leaves the old records") { break }
+        try log.truncate(to: offset)
       case .restart(let offset) where end < offset: try log.truncateFully(startingAt: offset, now: data.wallClock)
       // This removes only an own epoch without records.
       default: if isMirror { try log.truncate(to: end) }
@@ -111,7 +112,8 @@ extension HostedPartition {
 
   /// Every leader after a promotion does this, because the markers of an earlier one may not have been replicated.
   func abortCopiedTransactions() {
-    guard mirrorMark != nil, !isMirror, isLeader, !flaw("copied transactions stay open") else { return }
+    guard mirrorMark != nil, !isMirror, isLeader else { return }
+    if flaw("copied transactions stay open") { return }
     for producer in copiedTransactions {
       let epoch = max(0, log.producers.producer(producer.id)?.coordinatorEpoch ?? 0)
       let marker = EndTransactionMarker(isCommit: false, coordinatorEpoch: epoch)

@@ -16,7 +16,8 @@ struct Throttle {
   mutating func closedUntil(at now: Instant) -> Instant? {
     let seconds = Double(max(0, (now - paidUntil).nanoseconds)) / 1e9
     if seconds > 0 { (owed, paidUntil) = (max(-min(bytesPerSecond / 10, 1e9), owed - seconds * bytesPerSecond), now) }
-    guard owed > 0, !flaw("moves are not throttled") else { return nil }
+    guard owed > 0 else { return nil }
+    if flaw("moves are not throttled") { return nil }
     return now + .microseconds(Int64(min(0.25, owed / bytesPerSecond) * 1e6) + 100)
   }
 

@@ -20,7 +20,8 @@ final class LossReplicator {
 
   func tick(at now: Instant) {
     let ledger = data.storage.losses
-    guard ledger.hasHistory, !flaw("only one broker stores a loss") else { return }
+    guard ledger.hasHistory else { return }
+    if flaw("only one broker stores a loss") { return }
     for broker in data.cluster.image.liveBrokers where broker.id != data.cluster.nodeID {
       let delivery = Delivery(revision: ledger.revision, epoch: broker.epoch)
       guard delivered[broker.id] != delivery, now >= nextAttempt[broker.id] ?? .zero else { continue }

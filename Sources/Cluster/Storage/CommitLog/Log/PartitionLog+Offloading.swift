@@ -186,9 +186,8 @@ extension PartitionLog {
       excerpt.parts.append((file, slice.position..<after))
       (excerpt.end, excerpt.bytes) = (min(next, upTo), excerpt.bytes + slice.length)
     }
-    if !flaw("pieces lack their aborted transactions") {
-      excerpt.aborted = try abortedTransactions(from: from, to: excerpt.end)
-    }
+    if flaw("pieces lack their aborted transactions") { return excerpt }
+    excerpt.aborted = try abortedTransactions(from: from, to: excerpt.end)
     return excerpt
   }
 
