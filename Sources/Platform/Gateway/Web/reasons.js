@@ -18,7 +18,7 @@ const WORDS = {
   unsuspend: ["End the suspension", "The user and all their posts will return.", "No longer suspended"],
   dismiss: ["Dismiss", "The reports are closed, and nothing is hidden.", "Dismissed"],
   dismiss_sender: ["Dismiss all of theirs", "All open reports by this user are closed, and nothing is hidden.", "Dismissed"],
-  erase: ["Erase", "This post will be removed for good. Nobody can restore it.", "Erased"],
+  erase: ["Erase", "This post will be removed permanently. Nobody can restore it.", "Erased"],
 };
 
 /**
@@ -80,7 +80,7 @@ const TOLD = {
 
 /** @param {{ until?: number, erase?: boolean }} decision */
 export function duration({ until, erase }) {
-  if (erase) return " for good";
+  if (erase) return " permanently";
   return until ? ` until ${new Date(until).toLocaleString("en", { dateStyle: "medium", timeStyle: "short" })}` : "";
 }
 

@@ -10,6 +10,6 @@ package enum OnlyCopy {
   /// Why a consumer stops at a log that has lost its end or was replaced.
   package static func refusal(of sink: Sink) -> String {
     "the results have records that the log lacks. The log was also trimmed or compacted, so new results would lack old "
-      + "posts. To give these up for good: streamsocial rebuild \(sink.rawValue) --partial-log"
+      + "posts. To discard these permanently: streamsocial rebuild \(sink.rawValue) --partial-log"
   }
 }

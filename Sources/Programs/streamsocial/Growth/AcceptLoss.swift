@@ -67,7 +67,7 @@ enum AcceptLoss {
       commands.arguments[discard]
       ? "These partitions begin again \(kept). For more replicas: \(commands.place.command("replicate"))\n"
         + "To stop reporting the loss: \(commands.place.command("losses --acknowledge"))"
-      : "These partitions wait for the old disk. To \(step) for good: \(again)"
+      : "These partitions wait for the old disk. To \(step) permanently: \(again)"
     return table.rendered() + "\n\n" + end
   }
 }

@@ -60,7 +60,7 @@ enum ConsumerRepair {
     throw ClusterError(
       .notPossible,
       "\(loss). The present results may be the only copy of these events, so nothing was changed. "
-        + "To make results without them, and lose old posts, blocks and deletions for good: --partial-log")
+        + "To make results without them, and lose old posts, blocks and deletions permanently: --partial-log")
   }
 
   static let skip: Command = Command(

@@ -20,7 +20,7 @@ extension RestoreText {
       let original = Self.folder(of: findings.cluster, in: try BucketSettings(node.sources, url: address))
       let copy = Self.folder(of: findings.newCluster, in: try BucketCommand.bucket(of: node))
       lines.append("This is a copy. Deletions and erasures in one cluster never reach the objects of the other.")
-      lines.append("If the old cluster is gone for good, and the new one runs, delete \(original)")
+      lines.append("If the old cluster is permanently gone, and the new one runs, delete \(original)")
       lines.append("After a drill, stop the new nodes, and delete \(copy)")
     } else {
       lines.append(
