@@ -117,7 +117,7 @@ private func quarantined(_ words: [String], on bench: JournalBench) throws -> [S
   #expect(bench.disk.openFiles == 0 && !bench.disk.exists(bench.folder))
 }
 
-@Test(arguments: [true, false]) func batchesBehindALostAppendAreQuarantinedOnlyIfItWasDurable(wasDurable: Bool) throws {
+@Test(arguments: [true, false]) func batchesBehindALostAppendAreQuarantined(wasDurable: Bool) throws {
   let bench = try JournalBench()
   let log = try bench.makeLog()
   log.config.flushMessages = .max
@@ -133,5 +133,5 @@ private func quarantined(_ words: [String], on bench: JournalBench) throws -> [S
   try bench.directory.write(.recoveryPoint, [name: Offset(wasDurable ? 1 : 0)])
 
   try bench.start()
-  #expect(try quarantined(["journaled"], on: bench).isEmpty != wasDurable)
+  #expect(try quarantined(["journaled"], on: bench).isEmpty == false)
 }
