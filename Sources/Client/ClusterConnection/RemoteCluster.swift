@@ -13,7 +13,7 @@ package final class RemoteCluster: @unchecked Sendable {
   private let security: ClientSecurity
   private var access: ClusterAccess?
 
-  /// - Parameter patience: for how long a question is repeated, once any broker has answered.
+  /// - Parameter patience: the retry timeout of a request, once any broker has answered.
   package init(servers: String, timeout: Duration, security: ClientSecurity = .ofThisProcess) {
     self.servers = servers
     self.timeout = timeout

@@ -35,7 +35,7 @@ package enum ClusterRights: Equatable {
   package var all: Set<AccessControlEntry>? { if case .entries(let entries) = self { entries } else { nil } }
 }
 
-/// Reads a cluster's settings, rights and users.
+/// Reads a cluster's settings, ACLs and users.
 package struct CatalogQueries {
   let cluster: ClusterAccess
 

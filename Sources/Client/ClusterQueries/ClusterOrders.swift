@@ -43,7 +43,7 @@ package struct ClusterOrders {
     }
   }
 
-  // MARK: rights
+  // MARK: ACLs
 
   package func grant(_ entries: [AccessControlEntry]) throws {
     var request = CreateAclsRequest()

@@ -11,7 +11,7 @@ package final class RenewedKeys: KeySupply {
   /// Nil unless the source is a file.
   private let file: Mutex<Renewal<KeySource.Saved?>?>
 
-  /// Throws what an operator must mend. `say` gets messages for the operator.
+  /// Throws errors that an operator must fix. `say` gets messages for the operator.
   ///
   /// - Parameter waits: whether to ask a provider before returning. A file is always read at once.
   package init(

@@ -4,7 +4,7 @@ import Synchronization
 import WebClient
 import WebTokens
 
-/// A client's token. From its first use on, a thread of its own gets the next one before this one ends.
+/// An OAuth access token for SASL/OAUTHBEARER. After its first use, a background thread refreshes it before it expires.
 package final class RenewedToken: TokenSupply {
   private let presentSource: Mutex<TokenSource>
   private let say: @Sendable (String) -> Void
@@ -29,7 +29,7 @@ package final class RenewedToken: TokenSupply {
   /// Why the last attempt to get a token has failed. Nil if it has not.
   package var failure: String? { lastFailure.withLock { $0 } }
 
-  /// Whether the first attempt has not ended yet.
+  /// Whether the first attempt is still pending.
   package var isNew: Bool { cache.withLock { $0.isNew } }
 
   package func token() throws(AuthenticationError) -> ClientToken {

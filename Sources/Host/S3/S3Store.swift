@@ -14,7 +14,7 @@ package final class S3Store: ObjectStore {
 
   private static let mostThreads = 32
 
-  /// `say` gets news about the files with keys and authorities, on any thread.
+  /// `say` gets news about the files with keys and CAs, on any thread.
   package init(_ settings: BucketSettings, say: @escaping @Sendable (String) -> Void) {
     self.settings = settings
     client = S3Client(settings, say: say)

@@ -19,7 +19,7 @@ public struct CertificateNames: Sendable {
     }
   }
 
-  /// Whether one of the authorities is in the chain, or has signed one of its certificates. Both texts are in PEM.
+  /// Whether one of the CAs is in the chain, or has signed one of its certificates. Both texts are in PEM.
   public static func isSigned(_ chain: String, byOneOf authorities: String) throws(TLSError) -> Bool {
     let own = try PEM.certificates(chain)
     defer { for one in own { X509_free(one) } }

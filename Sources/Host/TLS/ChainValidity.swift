@@ -1,6 +1,6 @@
 import CLibSSL
 
-/// The time in which a certificate and all its authorities are valid, in seconds since 1970.
+/// The time in which a certificate and all its CAs are valid, in seconds since 1970.
 public struct ChainValidity: Equatable, Sendable {
   public private(set) var start = Int64.min
   public private(set) var end = Int64.max

@@ -1,10 +1,10 @@
 import CLibSSL
 import Libc
 
-/// Gives each connection of another library our present certificate and authorities.
+/// Gives each connection of another library our present certificate and CAs.
 ///
 /// librdkafka reads its certificates once, when a client is created, and does not show its OpenSSL context. Its callback
-/// for verification could accept a new authority, but could not show a new certificate. However, OpenSSL tells those who
+/// for verification could accept a new CA, but could not show a new certificate. However, OpenSSL tells those who
 /// keep data in contexts about each new context, and tells a context's callback when a handshake begins.
 public final class LentCertificates: Sendable {
   private let lender: @Sendable () -> TLSContext?

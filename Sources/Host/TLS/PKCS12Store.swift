@@ -44,7 +44,7 @@ final class PKCS12Store {
     ctls_free_bags(owner)
   }
 
-  /// In PEM. Java trusts the marked certificates and those of keys, but not the authorities in a key's chain. `openssl`
+  /// In PEM. Java trusts the marked certificates and those of keys, but not the CAs in a key's chain. `openssl`
   /// marks nothing, so in a store with only plain certificates, all of them count.
   func trustedCertificates() throws(TLSError) -> String {
     let chosen = certificates.filter { ctls_bag_has($0.bag, Self.trustMark) + ctls_bag_has($0.bag, Self.keyMark) > 0 }

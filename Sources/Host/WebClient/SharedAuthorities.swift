@@ -17,7 +17,7 @@ final class SharedAuthorities: Sendable {
       guard let pointer = curl.pointee.X509_STORE_new() else { return nil }
       self.curl = curl
       self.pointer = pointer
-      // Like libcurl, trust an intermediate authority without its root.
+      // Like libcurl, trust an intermediate CA without its root.
       guard curl.pointee.X509_STORE_set_flags(pointer, ccurl_partial_chain) == 1,
         curl.pointee.X509_STORE_load_locations(pointer, file, folder) == 1
       else { return nil }

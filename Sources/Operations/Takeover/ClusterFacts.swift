@@ -10,7 +10,7 @@ package struct ClusterFacts {
   /// A question to a cluster. Each fills the properties of its name.
   package enum Aspect {
     case statuses, definitions, starts, ends, copiedEnds, groups, transactions, producers, users
-    /// The marks or rights as any broker knows them.
+    /// The marks or ACLs as any broker knows them.
     case marks, rights
     /// The same as all living brokers know them. It waits while they disagree.
     case agreedMarks, agreedRights

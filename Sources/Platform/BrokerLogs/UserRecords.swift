@@ -31,7 +31,7 @@ package struct UserRecords: Sendable {
 
   /// Records may come in any order.
   mutating func add(_ record: StoredRecord, of partition: PartitionName) {
-    // What a report has kept is for moderators alone.
+    // A report's evidence is for moderators alone.
     let value = record.value.map(Evidence.removed)
     bytes += value?.count ?? 0
     records[partition, default: []].append(

@@ -100,7 +100,7 @@ public struct TopicCopy {
 
   /// Copies the records that the topic has now. `report` is called after each batch.
   public mutating func copyToTheEnd(_ report: (TopicCopy) -> Void) async throws {
-    // The reader keeps its connections, whereas `logs` logs in at every leader.
+    // The reader keeps its connections, whereas `logs` authenticates at every leader.
     let ends = await reader.ends()
     if sources.indices.allSatisfy({ ends[Int32($0)] == sources[$0].range.lowerBound }), !isHeldBack { return }
     var order = Heap<Waiting>()

@@ -106,7 +106,7 @@ package struct Blanking {
     return try deletions.deletionOffset(of: user) != nil || posts.contains { try deletions.isDeleted($0) }
   }
 
-  /// A report that the sinks have set aside, for example for a wrong clock, has its evidence nevertheless.
+  /// A report that the sinks have quarantined, for example for a wrong clock, has its evidence nevertheless.
   private func hasDeletedWords(invalid record: StoredRecord) throws -> Bool {
     if let event = try? Event(json: record.value ?? []), try hasOutdatedEvidence(event, record) { return true }
     return try namesSomethingDeleted(record)

@@ -15,7 +15,7 @@ extension ErasurePass {
     let editions = try newestEditions().filter {
       try $1.cut.horizon > erased[$0] ?? 0 || $1.cut.offset > site.offset(of: .events($0), at: .start)
     }
-    // Another eraser's edition may have a later cut, and yet an earlier horizon.
+    // Another eraser's edition may have a later truncation point, and yet an earlier horizon.
     for (partition, edition) in editions {
       guard let cut = plan.cuts[partition], edition.cut.offset < cut.offset || edition.cut == cut else {
         throw ErasureError.contested
@@ -68,7 +68,7 @@ extension ErasurePass {
   /// Waits until every reader has what will be deleted. Throws if one lacks records, and does not move.
   private func waitForReaders(_ editions: Editions, cuts: [PartitionName: Cutoff], onlyResults: Bool = false) throws {
     var forGroups: [LogName: Int64] = [:]
-    // A mirror needs the cuts, too, because they show that the editions belong to its logs.
+    // A mirror needs the truncation markers, too, because they show that the editions belong to its logs.
     var forCopies = Dictionary(uniqueKeysWithValues: cuts.map { (LogName.events($0), $1.offset + 1) })
     for (partition, edition) in editions {
       forGroups[.events(partition)] = edition.needed
@@ -105,7 +105,7 @@ extension ErasurePass {
     try waitForReaders(editions, cuts: [:], onlyResults: true)
     site.report("cleaning the results")
     var horizons = Dictionary(uniqueKeysWithValues: editions.map { ($0, $1.cut.horizon) })
-    // Results keep copies of invalid records that have expired in the log, where no edition can blank them.
+    // Results keep copies of invalid records that have expired in the log, where no edition can redact them.
     for partition in partitions where partition.topic != .userActions {
       let start = try site.offset(of: .events(partition), at: .start)
       if start > 0, horizons[partition] == nil { horizons[partition] = start }

@@ -1,7 +1,7 @@
 import Primitives
 import Social
 
-/// The meanings as a CSV file. People edit it, also in spreadsheets, so it may come back in another dialect.
+/// The import's column mapping (`--columns`) as CSV. A spreadsheet may save it with another delimiter or encoding.
 extension ColumnMeanings {
   private static let header = ["file", "column", "meaning", "public", "type", "remark"]
   private static let mostBytes = 16 << 20
@@ -58,7 +58,7 @@ extension ColumnMeanings {
     if entries.isEmpty { throw Mistake("it has only a header, so it may be truncated. Restore its lines") }
   }
 
-  /// Nil for a title above the header.
+  /// Detects the delimiter and column order. Nil if the line is not the header, such as a title above it.
   private static func layout(ofHeader line: UnsafeBufferPointer<UInt8>) -> (separator: UInt8, names: [String])? {
     for separator in ",;\t|".utf8 {
       let names = record(line, separator)?.cells.map(ColumnNames.plain) ?? []

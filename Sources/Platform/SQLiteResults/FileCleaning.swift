@@ -39,7 +39,7 @@ package struct FileCleaning {
     }
   }
 
-  /// Otherwise a power cut could bring back files that were deleted, such as an older generation.
+  /// Otherwise a power loss could bring back files that were deleted, such as an older generation.
   private func syncFolder(of sink: Sink) throws(DatabaseError) {
     let path = SinkDirectory(directory, sink).path
     do { try PosixFileSystem().syncDirectory(path) } catch {

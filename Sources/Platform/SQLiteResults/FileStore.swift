@@ -125,7 +125,7 @@ package final class FileStore: ResultStore {
   private func write(_ model: ItemModel, _ authors: [UserID], ranking: [UInt8]) throws(DatabaseError) {
     SinkDirectory(directory, .recommendations).create()
     let connection = try Connection(path: modelPath, .write)
-    // The file is never synced, because it may be large, and other processes' writes may have to wait for a sync. If
+    // The file is never fsynced, because it may be large, and other processes' writes may have to wait for an fsync. If
     // a power loss damages it, the first training after the start replaces it.
     try connection.execute("PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL; PRAGMA secure_delete = ON")
     try connection.transaction { () throws(DatabaseError) in

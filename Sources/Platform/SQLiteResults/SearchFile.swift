@@ -49,7 +49,7 @@ final class SearchFile: SearchTables {
     delete = try connection.prepare("DELETE FROM doc WHERE user = ? AND id = ?")
   }
 
-  /// Makes the terms again if another version of ICU has made them. Otherwise a search could miss old posts. The caller
+  /// Retokenizes the posts if another ICU version has indexed them. Otherwise a search could miss old posts. The caller
   /// must have an open transaction.
   static func renewTerms(_ connection: Connection) throws(DatabaseError) {
     guard try connection.prepare("SELECT version FROM spelling").all({ $0.text(0) }) != [Spelling.version] else {

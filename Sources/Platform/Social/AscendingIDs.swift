@@ -1,6 +1,6 @@
 import Primitives
 
-/// Creates ids of which each is larger than the one before, also within a millisecond (RFC 9562, 6.2, method 2). So
+/// A monotonic UUIDv7 generator (RFC 9562, 6.2, method 2). Ids increase even within a millisecond, so
 /// events without an id keep their order.
 public struct AscendingIDs {
   /// If the clock is set back by more than this, ids follow it.
@@ -14,7 +14,7 @@ public struct AscendingIDs {
   /// `now`: Unix milliseconds.
   public mutating func next(at now: Int64) -> EventID {
     if (0...Self.maxClockRegressionMilliseconds).contains(last.milliseconds - now) {
-      // The step is random, so that nobody can send another's next id first.
+      // The step is random, so that a client cannot predict and claim another client's next id.
       let low = last.bits.low &+ 1 &+ random.next() >> 24
       last = EventID(milliseconds: last.milliseconds, random: (last.bits.high, low))
     } else {

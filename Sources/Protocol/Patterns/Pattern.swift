@@ -39,7 +39,7 @@ package final class Pattern: @unchecked Sendable {
     return .failure(Problem(reason: String(String(cString: error).unicodeScalars.prefix(200))))
   }
 
-  /// The items whose whole text matches. Throws if that takes more processor time than `limit`.
+  /// The items whose whole text matches. Throws if that takes more CPU time than `limit`.
   package func filter<Item>(
     _ items: [Item], limit: Duration = .seconds(1), by text: (Item) -> String
   ) throws(Problem) -> [Item] {

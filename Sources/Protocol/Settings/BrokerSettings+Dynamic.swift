@@ -1,6 +1,7 @@
 extension BrokerSettings {
-  /// The settings for AlterConfigs and DescribeConfigs: ours, and all others that Kafka can change while it runs, so
-  /// that tools which set them work. A file is judged by `table` alone, because some of these protect data or access.
+  /// The settings for AlterConfigs and DescribeConfigs: ours, and all others that are dynamic in Kafka, so
+  /// that tools which set them work. A properties file is validated against `table` alone, because some of these
+  /// protect data or access.
   public static let forRequests = SettingTable(
     table.all + [.cordonedLogDirs]
       + withoutEffect.flatMap { reason, rows in rows.map { Setting($0, $1, $2, .anyTime, withoutEffect: reason) } },

@@ -89,13 +89,13 @@ package struct MirrorDefinition: Equatable, Sendable {
     return all(in: settings.merging(states) { stored, _ in stored }).filter { !$0.state.isCopying }
   }
 
-  /// The changes that delete it. What both clusters had in common stays, because the way back needs it.
+  /// The changes that delete it. What both clusters had in common stays, because a failback needs it.
   package var deletion: [(name: String, value: String?)] {
     let kept: [Field?] = [.source, .complete, .rights, .users]
     return settings.filter { !kept.contains(Self.field($0.name)?.field) }.map { ($0.name, nil) }
   }
 
-  /// The ids of other clusters' topics whose copies were deleted here after a takeover. On the way back, they tell a
+  /// The ids of other clusters' topics whose copies were deleted here after a takeover. In a failback, they tell a
   /// deleted topic from one that was never copied.
   package static func deletedOriginals(in settings: [String: String]) -> Set<String> {
     Set(settings.filter { field($0.key)?.field == .deleted }.values.flatMap { SettingValue.items($0) })

@@ -45,7 +45,7 @@ public struct BrokerTokenRules: Sendable {
     return expires
   }
 
-  /// Scopes give no rights. Kafka only demands that they are not blank or repeated.
+  /// Scopes give no permissions. Kafka only demands that they are not blank or repeated.
   private static func areScopes(_ claim: JSON?) -> Bool {
     guard let claim, let listed = claim.string == nil ? claim.array : [claim] else { return true }
     let scopes = Set(listed.compactMap { $0.string?.trimmedAsInJava })

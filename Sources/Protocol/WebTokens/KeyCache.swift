@@ -11,7 +11,7 @@ public struct KeyCache: Sendable {
     /// The provider does not answer, or answers with an error that may pass.
     case away(String)
 
-    /// What an operator must mend. At a start, it is a reason to stop.
+    /// An error that an operator must fix. At a start, it is a reason to stop.
     public var mistake: String? {
       switch self {
       case .unusable(let reason), .gone(let reason), .wrong(let reason): reason
@@ -40,7 +40,7 @@ public struct KeyCache: Sendable {
   /// A token fits none of the keys, so there may be a new one.
   public mutating func noteUnknownKey() { isUrgent = true }
 
-  /// Returns a message for the operator when trouble begins or ends, and when the last key goes.
+  /// Returns a message for the operator when a failure begins or ends, and when the last key goes.
   public mutating func apply(_ reading: Reading, at now: Double) -> String? {
     let before = self
     (readAt, isUrgent) = (now, false)

@@ -1,6 +1,6 @@
 /// How a broker or client reaches its identity provider, apart from the address.
 public struct ProviderAccess: Equatable, Sendable {
-  /// A store with the authorities of the provider's certificate, instead of the system's. It is in PEM or PKCS#12.
+  /// A truststore with the CAs of the provider's certificate, instead of the system's. It is in PEM or PKCS#12.
   public let truststore: String?
   public let truststorePassword: String?
   /// A file with the token that the provider demands for its keys, as Kubernetes does.

@@ -37,7 +37,7 @@ public struct TokenCache: Sendable {
 
   public mutating func noteNewSecret() { due = -.infinity }
 
-  /// Returns a message for the operator when trouble begins, changes its kind or ends.
+  /// Returns a message for the operator when a failure begins, changes its kind or ends.
   public mutating func apply(_ outcome: Result<ClientToken, AuthenticationError>, at now: Double) -> String? {
     let before = failure
     switch outcome {
@@ -47,7 +47,7 @@ public struct TokenCache: Sendable {
       pauseAfterRefusal = isRepeated ? min(pauseAfterRefusal * 2, Self.longestPauseAfterRefusal) : 1
       arrived = now
       isRefused = false
-      // Clients log in again after four fifths of a session, and must have the next token by then.
+      // Clients re-authenticate after four fifths of a session, and must have the next token by then.
       due = now + min(longestUse, max(Self.shortestPause, (new.expires - now) * 0.6))
       return before == nil ? nil : "it gives tokens again"
     case .failure(let new):

@@ -1,6 +1,6 @@
 /// The part of a `MirrorReport` that travels in a tagged field, because older programs do not know it.
 package struct MirrorDetails: WireStruct {
-  /// When the rights here were the source's, and no withdrawn password was left. Only one broker knows it.
+  /// When the ACLs here were the source's, and no revoked password was left. Only one broker knows it.
   package var rightsAge: Int64 = -1
   /// See `MirrorStatus` for these.
   package var waits: [String] = []
@@ -40,7 +40,7 @@ package struct MirrorDetails: WireStruct {
   }
 }
 
-/// What an ended mirror remembers of its source. On the way back, it tells what has changed since.
+/// What an ended mirror remembers of its source. In a failback, it tells what has changed since.
 package struct MirrorLegacy: WireStruct {
   /// The fields of the same names in `MirrorDefinition`.
   package var source = ""

@@ -37,11 +37,11 @@ package struct MirrorStatus: Sendable {
   package let rightsCopiedAt: Int64?
   /// False for brokers of release 0.3. `rightsCopiedAt` is then the time of the topics.
   package let reportsRights: Bool
-  /// Sentences about why offsets or rights are not up to date. The reasons may pass by themselves.
+  /// Sentences about why offsets or ACLs are not up to date. The reasons may pass by themselves.
   package let waits: [String]
   /// Sentences about what the mirror leaves out or cannot see. They stop nothing.
   package let notes: [String]
-  /// The troubles that were not mended when the mirror ended.
+  /// The errors that were not fixed when the mirror ended.
   package let problemsAtPromotion: [String]
   /// After a promotion: transactions that ended after `completeUntil`, so other partitions may lack their records.
   package let doubtfulTransactions: [(producer: Int64, place: TopicPartition)]

@@ -89,7 +89,7 @@ final class BrokerWatch: Sendable {
       let now = ContinuousClock.now
       departed.see(brokers, at: now)
       sockets.bar(departed.addresses)
-      // A question may go to the silent broker, so it must be given up soon. Only a slow network needs more patience.
+      // A request may go to the unresponsive broker, so its timeout is short. Only a slow network needs a longer one.
       if brokers != nil {
         if now > lastAnswer + Self.maxTimeout * 2 { LibraryLogins.noteReturn(of: mine.client) }
         lastAnswer = now

@@ -13,7 +13,7 @@ final class LoginRecord: Sendable {
 
   /// librdkafka repeats an error every 30 seconds.
   private static let failureLifetime = Duration.seconds(45)
-  /// One broker may reject what the others accept, many times a second. A trouble that lasts is reported again, because
+  /// One broker may reject what the others accept, many times a second. A persistent error is reported again, because
   /// not every client tells of a success in between.
   private static let reportPause = Duration.seconds(20)
 

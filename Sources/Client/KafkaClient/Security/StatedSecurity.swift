@@ -28,7 +28,7 @@ struct StatedSecurity: Equatable, Sendable {
   }
 
   /// Whether the other is the same client, with at most other secrets. A file that has lost its last lines is not: it
-  /// might trust the system's authorities instead of its own.
+  /// might trust the system's CAs instead of its own.
   func differsOnlyInSecrets(from other: StatedSecurity) -> Bool {
     (protocolName, mechanism, user, password.isEmpty)
       == (other.protocolName, other.mechanism, other.user, other.password.isEmpty)

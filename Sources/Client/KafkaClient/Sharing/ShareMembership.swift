@@ -36,7 +36,7 @@ actor ShareMembership {
     bootstrapServers = servers
   }
 
-  /// Throws if the member is out of its group for good.
+  /// Throws if the member has permanently left its group.
   func assignment() throws(BrokerError) -> Set<TopicIDPartition> {
     if let failure { throw failure }
     return assigned

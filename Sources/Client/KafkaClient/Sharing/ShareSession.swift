@@ -54,7 +54,7 @@ actor ShareSession {
     return await inTurn { await self.tell(batches, isRenewal: verdict == .renew, isRefund: isRefund) }
   }
 
-  /// Ends the session for good.
+  /// Ends the session permanently.
   func close() async { await inTurn { await self.end() } }
 
   /// Runs `work` after all earlier work, because the requests are numbered. Cancelling the caller does not reach it:

@@ -7,7 +7,7 @@ import Wire
 package struct StewardRound: WireStruct, Equatable {
   /// The offset of the last metadata record that the steward had applied.
   private(set) var seen: Int64 = -1
-  /// Tells the rounds that copy rights and users from one another. −1 for other work.
+  /// Tells the rounds that copy ACLs and users from one another. −1 for other work.
   private(set) var accessRound: Int64 = -1
 
   package init() {}
@@ -59,7 +59,7 @@ package struct MirrorFence: Sendable {
   private var orders = 0
   /// The last record that may have changed who the steward is, or in which an operator has changed a mirror.
   private(set) var lastOrder: Offset
-  /// The last record that has changed rights, users or a mirror's lists of them, and the round that has asked for it.
+  /// The last record that has changed ACLs, users or a mirror's lists of them, and the round that has asked for it.
   private var lastAccess: (offset: Offset, round: StewardRound?)
 
   init(epoch: LeaderEpoch, firstOffset: Offset) {
@@ -115,7 +115,7 @@ extension ActiveController {
     guard let order = request as? IncrementalAlterConfigsRequest,
       let ticket = order.unknownTags.fields.first(where: { $0.tag == MirrorFence.ticketTag })?.bytes
     else { return nil }
-    // This is also what is left of a request whose sender has no rights.
+    // This is also what is left of a request whose sender is unauthorized.
     if order.resources.isEmpty {
       var response = IncrementalAlterConfigsResponse()
       response.unknownTags.fields = [.init(tag: MirrorFence.ticketTag, bytes: mirrorFence.ticket)]

@@ -2,8 +2,8 @@ import Consensus
 import Machine
 import Primitives
 
-/// What a single founder writes outside `log.dirs` once other nodes have joined. With an empty disk it then knows that
-/// its cluster exists, even if no other node can reach it.
+/// What a single initial voter writes outside `log.dirs` once other nodes have joined. With an empty disk it then knows
+/// that its cluster exists, even if no other node can reach it.
 package struct FounderNote: Equatable, Sendable {
   package let clusterID: String
   let voters: [QuorumVoter]

@@ -3,10 +3,11 @@ import Peers
 import Primitives
 import Wire
 
-/// Keeps a single founder that has lost its disk from leading a second cluster. `RaftNode+Founding` has the rules.
+/// Keeps a single initial voter that has lost its disk from leading a second cluster. `RaftNode+Founding` has the
+/// rules.
 ///
-/// The founder's settings name no other node. So the controllers introduce the voters to it: they send an inquiry with
-/// the voters' addresses in a tagged field. If they cannot reach it, it still has its `FounderNote`.
+/// The initial voter's settings name no other node. So the controllers introduce the voters to it: they send an inquiry
+/// with the voters' addresses in a tagged field. If they cannot reach it, it still has its `FounderNote`.
 extension QuorumNode {
   /// Whether the voters are in the log, and may therefore differ from those in a node's settings.
   package var hasStoredVoters: Bool { metadataLog.voters != nil }
@@ -68,7 +69,7 @@ extension QuorumNode {
       })
     let hasLostAll = metadataLog.endOffset == .zero && fetch.fetchOffset > .zero
     if clusterID != members.clusterID {
-      // Without cluster.id in its settings, a founder has made up a new one.
+      // Without cluster.id in its settings, an initial voter has made up a new one.
       guard hasLostAll, !members.statesClusterID else { return true }
       waitForCluster([], next: "mount its disk; or stop it, empty log.dirs, and set cluster.id=\(clusterID.prefix(64))")
     } else if raft.isAboutToFound {

@@ -145,7 +145,7 @@ final class VoterChanges {
     }
   }
 
-  /// Nobody else connects to a controller without a vote, and it may be the founder with an empty disk.
+  /// Nobody else connects to a controller without a vote, and it may be the initial voter with an empty disk.
   private func callMissingStandbys() {
     let inSync = quorum.raft.nodesInSync
     let missing = quorum.image.sortedControllers.filter { node in

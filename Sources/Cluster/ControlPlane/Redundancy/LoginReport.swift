@@ -1,6 +1,6 @@
 import Wire
 
-/// Why a broker cannot log in to other nodes. It travels beside its ``PowerReport``.
+/// Why a broker cannot authenticate to other nodes. It travels beside its ``PowerReport``.
 private struct LoginReport: WireStruct {
   var failure = ""
 

@@ -1,7 +1,7 @@
 import Primitives
 import Wire
 
-/// What a power cut would do to one broker, and what the last one may have done.
+/// What a power loss would do to one broker, and what the last one may have done.
 ///
 /// It travels in a tagged field of DescribeLogDirs, beside the reports of mirrors.
 package struct PowerReport: WireStruct {

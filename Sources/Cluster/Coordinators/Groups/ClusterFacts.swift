@@ -38,7 +38,7 @@ public struct MatchedTopics: Sendable, Equatable {
   public var expression: String
   /// Sorted.
   public var topics: [String]
-  /// The shell's number for the topics and rights that it has looked at.
+  /// The shell's number for the topics and ACLs that it has looked at.
   public var version: Int
 
   public init(expression: String, topics: [String], version: Int) {

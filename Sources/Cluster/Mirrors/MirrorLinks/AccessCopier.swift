@@ -8,7 +8,7 @@ import Security
 import Settings
 import Wire
 
-/// Copies the source's rights, and takes away the users and passwords that the source has taken away. One broker does
+/// Copies the source's ACLs, and revokes the users and passwords that the source has revoked. One broker does
 /// this for a mirror.
 final class AccessCopier {
   /// When the last round began that found nothing to change.
@@ -29,7 +29,7 @@ final class AccessCopier {
   /// Since when each user's password should go.
   private var outdatedSince: [String: Instant] = [:]
 
-  /// Why a source with an authorizer does not tell its rights.
+  /// Why a source with an authorizer does not return its ACLs.
   private enum Refusal {
     /// The mirror's login lacks the right to see them.
     case denied

@@ -117,7 +117,7 @@ final class CopiedPartition {
     }
   }
 
-  /// The trouble that was not logged yet.
+  /// The error that was not logged yet.
   func takeUnloggedProblem() -> MirrorReport.Problem? {
     defer { loggedProblem = core.problem }
     return core.problem == loggedProblem ? nil : core.problem

@@ -3,7 +3,7 @@ import Primitives
 import Settings
 import Wire
 
-/// The requests of one part of a mirror to this cluster's controller, and that part's troubles.
+/// The requests of one part of a mirror to this cluster's controller, and that part's errors.
 final class MirrorOrders {
   /// What was asked for, an error code, and its message.
   typealias Outcome = (String, Int16, String?)
@@ -16,7 +16,7 @@ final class MirrorOrders {
   private let host: any MirrorHost
   private let mirror: String
 
-  /// Errors that are no trouble, because this broker's metadata may not show its last order yet.
+  /// Errors that are not reported, because this broker's metadata may not show its last order yet.
   private static let harmless: [ErrorCode] = [
     .none, .topicAlreadyExists, .invalidPartitions, .unknownTopicOrPartition, .resourceNotFound,
   ]

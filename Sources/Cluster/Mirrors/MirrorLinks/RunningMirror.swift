@@ -28,12 +28,12 @@ final class RunningMirror {
   private var lastStored = Instant.zero
   /// When the stored `completeUntil` was found missing. Reports that are under way may still have an older one.
   private var incompleteSince: Int64
-  /// Since when offsets or rights have waited, although the source answers.
+  /// Since when offsets or ACLs have waited, although the source answers.
   private var waitingSince: Instant?
 
   /// For so long after a switch, groups that still read at the source take their offsets along.
   private static let graceOfGroups = TimeSpan.seconds(600)
-  /// After this time a wait is a trouble, so that an alert tells of it.
+  /// After this time a delay counts as an error, so that an alert fires.
   private static let longestWait = TimeSpan.seconds(120)
   /// How far the source's clocks may be behind ours.
   private static let clockMarginMilliseconds: Int64 = 5000
@@ -82,7 +82,7 @@ final class RunningMirror {
   /// The topics that only this mirror may write to.
   var copiedTopics: [String] { definition.state.isCopying ? Array(topicIDs.keys) : [] }
 
-  /// Whether this is the living broker with the lowest id, which copies topics and rights, and stores progress.
+  /// Whether this is the living broker with the lowest id, which copies topics and ACLs, and stores progress.
   private var isSteward: Bool { data.cluster.image.liveBrokers.first?.id == data.cluster.nodeID }
 
   private var waits: [String] { [offsets.last?.wait, isSteward ? access.wait : nil].compactMap(\.self) }

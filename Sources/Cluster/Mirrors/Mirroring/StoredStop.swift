@@ -1,12 +1,12 @@
 import Primitives
 import Wire
 
-/// A partition's trouble in the mirror's settings: `TOPIC-ID:PARTITION:TROUBLE:LOG-END`. A later leader may not find it
+/// A partition's error in the mirror's settings: `TOPIC-ID:PARTITION:TROUBLE:LOG-END`. A later leader may not find it
 /// again, because the source is gone, or has deleted the records that differ.
 package struct StoredStop: Equatable, Sendable, CustomStringConvertible {
   package let partition: TopicIDPartition
   package let problem: MirrorReport.Problem
-  /// The log's end at that time. A log that ends elsewhere was mended since.
+  /// The log's end at that time. A log that ends elsewhere was fixed since.
   package let end: Offset
 
   /// The most stops that fit into one setting.

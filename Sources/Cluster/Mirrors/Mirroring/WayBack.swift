@@ -11,7 +11,7 @@ package struct WayBack: Sendable {
   /// Entries that only this cluster has. The mirror removes `revoked`. The source never had `kept`.
   package let revoked: [AccessControlEntry]
   package let kept: [AccessControlEntry]
-  /// Rights that this cluster has revoked while the two were apart. The mirror does not grant them again.
+  /// ACLs that this cluster has revoked while the two were apart. The mirror does not grant them again.
   package let withheld: [AccessControlEntry]
 
   /// - Parameter legacy: nil if it is lost or cannot be read. Then every right that the source lacks counts as revoked.

@@ -21,7 +21,7 @@ package struct RestoreFindings: Equatable, Sendable {
   package var newCluster: String
   /// The address at which the old objects stay behind. Nil if the new cluster has taken them over.
   package var copiedFrom: String?
-  /// The topics, settings, users and rights are at least as new as this moment.
+  /// The topics, settings, users and ACLs are at least as new as this moment.
   package var catalogAt: Int64?
   /// When the restore began.
   package var restoredAt: Int64

@@ -5,7 +5,8 @@ import Primitives
 import Records
 import Tiering
 
-/// Reads the records of a topic that its leaders have set aside in the bucket. It changes nothing, so the nodes may run.
+/// Reads the records of a topic that its leaders have quarantined in the bucket. It changes nothing, so the nodes may
+/// run.
 package struct SetAsideRecords {
   package typealias Visit = (_ batch: UnsafeRawBufferPointer, PartitionID) throws -> Void
 

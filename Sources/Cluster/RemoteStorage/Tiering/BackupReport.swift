@@ -59,7 +59,7 @@ package struct BackupReport: Equatable, Sendable {
   }
 }
 
-/// The object with a cluster's topics, settings, users and rights.
+/// The object with a cluster's topics, settings, users and ACLs.
 package struct Catalog: Sendable {
   /// The end of the metadata that it has.
   package var end: Offset

@@ -3,7 +3,7 @@ import Primitives
 
 /// What a manifest knows about where its records and objects come from.
 struct Provenance: Equatable, Sendable {
-  /// A leader that has uploaded the records from an offset on. Its history also has all earlier ones.
+  /// A leader that has uploaded the records from an offset on. Its lineage also has all earlier ones.
   struct Author: Equatable, Sendable {
     let stamp: Stamp
     /// `.none` if it only vouches for the earlier records.
@@ -15,22 +15,22 @@ struct Provenance: Equatable, Sendable {
   var stamp: Stamp?
   /// In the order of their offsets.
   var authors: [Author] = []
-  /// The epoch since which each manifest was made from the one before. A piece of an earlier leader may belong to a
-  /// manifest that is lost. Nil until a leader has written this one.
+  /// The epoch since which each manifest was made from the one before. A remote segment of an earlier leader may belong
+  /// to a manifest that is lost. Nil until a leader has written this one.
   var unbrokenSince: LeaderEpoch?
-  /// Why pieces were last set aside.
+  /// Why remote segments were last quarantined.
   var asideReason = AsideReason.lost
 }
 
-/// Why a manifest keeps pieces that are not a part of the log.
+/// Why a manifest keeps remote segments that are not a part of the log.
 package enum AsideReason: Int64, Sendable {
   /// All replicas have lost their records.
   case lost
-  /// A mirror has given them up.
+  /// A mirror has discarded them.
   case discarded
-  /// They are the log of a history that the operator has abandoned.
+  /// They are the log of a lineage that the operator has abandoned.
   case otherHistory
-  /// No manifest tells what they are.
+  /// No manifest lists them.
   case unexplained
 }
 

@@ -3,7 +3,7 @@ import Histories
 import Primitives
 
 /// How a leader makes the stored manifest its own. A claim deletes nothing that the log has not deleted: other records
-/// than the log's are set aside.
+/// than the log's are quarantined.
 extension Uploader {
   package enum Claim: Equatable, Sendable {
     case publish(Manifest)

@@ -124,8 +124,9 @@ extension Uploader {
   /// Takes the partition's objects, and returns the names of those that can be deleted.
   ///
   /// A piece that the manifest does not name can go if its writer is known to have worked on this manifest: then it was
-  /// dropped, or its upload was never completed. Older ones may have the last copy of their records, and are set aside.
-  /// So may those that can have replaced a missing piece, because somebody may have put an older manifest back.
+  /// dropped, or its upload was never completed. Older ones may have the last copy of their records, and are
+  /// quarantined. So may those that can have replaced a missing piece, because somebody may have put an older manifest
+  /// back.
   package mutating func listed(_ objects: [(name: String, tag: String)], at now: Instant) -> [String] {
     guard case .claimed(let manifest) = state else { return [] }
     let tags = Dictionary(objects.map { ($0.name, $0.tag) }) { first, _ in first }

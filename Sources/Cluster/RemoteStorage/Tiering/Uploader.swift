@@ -98,7 +98,7 @@ package struct Uploader: Sendable {
   enum Sweep: Equatable, Sendable {
     /// There may be some.
     case due
-    /// It has found pieces that must be set aside.
+    /// It has found pieces that must be quarantined.
     case found(unexplained: [Piece])
     case clean(until: Instant)
   }
@@ -106,7 +106,7 @@ package struct Uploader: Sendable {
   package let id: TopicIDPartition
   package let epoch: LeaderEpoch
   let sweepInterval: TimeSpan
-  /// How long pieces stay that were set aside. −1 means for ever.
+  /// How long pieces stay that were quarantined. −1 means for ever.
   private let asideMs: Int64
 
   var state = State.unclaimed
@@ -167,7 +167,7 @@ package struct Uploader: Sendable {
     }
   }
 
-  /// The step that drops deleted records, and pieces that were set aside long enough ago.
+  /// The step that drops deleted records, and pieces that were quarantined long enough ago.
   private func deletion(_ manifest: Manifest, _ log: Log, wallClock: Int64) -> Step? {
     var hasDeletedRecords = log.start > manifest.start
     if flaw("deleted records stay in the bucket") { hasDeletedRecords = false }

@@ -2,7 +2,7 @@ import Security
 import Settings
 import WebTokens
 
-/// The mechanisms with which clients log in to a listener with SASL.
+/// The mechanisms with which clients authenticate to a listener with SASL.
 extension StatedSettings {
   /// Kafka's own classes for OpenID Connect, whose work a node does without being told.
   static func isBuiltInClass(_ name: String, _ value: String) -> Bool {

@@ -89,7 +89,7 @@ final class JournalFile: @unchecked Sendable {
     file = try folder.files.open(folder.path(of: number), create: false)
   }
 
-  /// Appends a sealed round, and syncs it.
+  /// Appends a sealed round, and fsyncs it.
   func write(_ round: [UInt8]) throws(FileError) {
     guard let file else { preconditionFailure("a journal's file is created before its first round") }
     invariant(position.isMultiple(of: JournalFormat.blockBytes), "a torn round could corrupt the previous one")

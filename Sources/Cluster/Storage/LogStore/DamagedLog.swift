@@ -2,7 +2,7 @@ import CommitLog
 import Metadata
 import Primitives
 
-/// Decides what happens to a log that has damaged records or may lack some: it is cut, copied again, counts as
+/// Decides what happens to a log that has damaged records or may lack some: it is truncated, re-replicated, counts as
 /// complete, or restarts its broker. A restart takes the broker out of ISR and ELR, so that it can copy the records.
 ///
 /// A pure state machine. The log knows its `LogCondition`, and `LogStore.step` carries out the effects.
@@ -21,7 +21,7 @@ import Primitives
 /// | has holes | only this replica is in sync, but there are others | it leads, and nobody reads past a hole |
 /// | has holes | there is no other replica | complete once the backup was searched; the rest is lost |
 /// | is in doubt | this replica is in sync | complete |
-/// | has holes or is in doubt | another replica leads | cut where the doubt begins; the holes are copied |
+/// | has holes or is in doubt | another replica leads | truncate at `doubtfulFrom`; the holes are copied |
 ///
 /// A leader gives up a hole once it has searched the backup, all other replicas wait for its records, and it has copied
 /// the parts that they have. Without space to repair new damage, it restarts only to hand its readers to another replica.

@@ -40,7 +40,7 @@ extension JoinedSettings {
       name, "clients reach the brokers by several hosts (\(list(name).joined(separator: ","))). Choose this node's")
   }
 
-  /// The node gets one certificate and one authority. That is not enough if the listeners differ in them.
+  /// The node gets one certificate and one CA. That is not enough if the listeners differ in them.
   private func checkStores() throws(ClusterError) {
     for store in ["ssl.keystore.", "ssl.truststore."] {
       let names = model.keys.filter { name in
@@ -57,7 +57,7 @@ extension JoinedSettings {
     }
   }
 
-  // MARK: - Rights
+  // MARK: - ACLs
 
   /// Those that every broker has. A broker that was not restarted may still have one that the operator has removed.
   var superUsers: (common: [String], others: [String]) {
@@ -68,7 +68,7 @@ extension JoinedSettings {
 
   // MARK: - Passwords
 
-  /// Whether nodes log in to each other with this `sasl.jaas.config`.
+  /// Whether nodes authenticate to each other with this `sasl.jaas.config`.
   func isLoginOfNodes(_ name: String) -> Bool {
     let forBrokers = list("inter.broker.listener.name").first?.uppercased() ?? listeners[0].name
     return [forBrokers, controllerListener].contains {

@@ -19,7 +19,7 @@ package struct JoiningNode {
   package var host: String?
   package var firstPort: Int?
   package var rack: String?
-  /// The node's certificate with its private key. If nil, one is issued by the authority that the client trusts.
+  /// The node's certificate with its private key. If nil, one is issued by the CA that the client trusts.
   package var certificate: String?
   package var overrides: [BrokerProperty] = []
 
@@ -67,7 +67,7 @@ package struct JoiningNode {
     }
     _ = try settings.text()
     try await checkPasswords(settings)
-    // Nodes have their rights by their admission.
+    // Admission to the cluster authorizes a node.
     for user in settings.superUsers.others where !user.contains("=node-") && settings.givenValue("super.users") == nil {
       Terminal.printError("Only some brokers have \(user) in super.users, so this node does not.")
     }
@@ -81,7 +81,8 @@ package struct JoiningNode {
     return (settings.id, report)
   }
 
-  /// Logs in with each password that the operator has given. An old one would be valid again, and lock its user out.
+  /// Authenticates with each password that the operator has given. An old one would be valid again, and lock its user
+  /// out.
   private func checkPasswords(_ settings: JoinedSettings) async throws {
     for given in overrides where settings.administrator != nil && settings.concernsThisClient(given.name) {
       guard let mechanism = settings.mechanism(of: given.name).flatMap({ SaslMechanism(name: $0) }) else { continue }
@@ -117,7 +118,7 @@ package struct JoiningNode {
       PropertiesFile.text(text, setting: name, to: ([listed] + new).joined(separator: ",")), to: settingsFile)
   }
 
-  /// The authority in the client's `ssl.truststore.location`.
+  /// The CA in the client's `ssl.truststore.location`.
   private func trustedAuthority() throws(ClusterError) -> (file: String, issuer: ClusterCertificates) {
     guard let client = CommandConfig.file,
       let file = try ClusterSecurity.setting("ssl.truststore.location", in: client),

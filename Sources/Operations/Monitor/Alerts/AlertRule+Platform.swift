@@ -22,7 +22,7 @@ extension AlertRule {
     ]
   }
 
-  /// A gateway that is starting is neither well nor in trouble.
+  /// A gateway that is starting is neither healthy nor failing.
   private static func gateways(_ kind: PlatformProblem.Kind, _ context: Context) -> [Finding] {
     PlatformProblem.all(in: context.model, context.commands).compactMap {
       $0.kind == kind ? finding($0) : $0.kind == .gatewayStarting ? .unknown($0.subject) : nil

@@ -2,7 +2,7 @@ import KafkaClient
 import Redundancy
 import Wire
 
-/// Asks the brokers about their mirrors, their bucket, power cuts, share groups and their own logins.
+/// Asks the brokers about their mirrors, their bucket, power losses, share groups and their authentication errors.
 enum MirrorWatch {
   /// Adds their answers. The mirrors and the bucket are nil if there are none, or if no broker answers.
   static func complete(

@@ -1,7 +1,7 @@
 /// The end of a broker's certificates.
 public struct CertificateView: Codable, Sendable, Equatable {
   public var broker: Int32
-  /// When the first of its known certificates, or of their authorities, expires.
+  /// When the first of its known certificates, or of their CAs, expires.
   public var expiresAt: Int64
 
   /// A handshake shows the certificate of one listener, also of Apache Kafka. Our metrics have those of all listeners.

@@ -93,7 +93,7 @@ public struct PlatformView: Codable, Sendable, Equatable {
     public var answers: Bool { state == .ready || state == .failing }
   }
 
-  /// Records that were set aside recently, with the place and the reason of the newest.
+  /// Records that were quarantined recently, with the place and the reason of the newest.
   public struct SetAside: Codable, Sendable, Equatable {
     public var count: Int
     public var topic: String

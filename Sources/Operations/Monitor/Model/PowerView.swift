@@ -1,9 +1,9 @@
 import Primitives
 import Redundancy
 
-/// What a power cut would do to the cluster's records, and what the last one may have done.
+/// What a power loss would do to the cluster's records, and what the last one may have done.
 public struct PowerView: Codable, Sendable, Equatable {
-  /// A power cut that no replica of some partitions has survived with its page cache.
+  /// A power loss that no replica of some partitions has survived with its page cache.
   public struct Outage: Codable, Sendable, Equatable {
     /// When the brokers started again.
     public var at: Int64
@@ -17,7 +17,8 @@ public struct PowerView: Codable, Sendable, Equatable {
   public var unsyncedTopics: [String]?
   /// Absent if no broker reports one. Apache Kafka never does.
   public var cut: Outage?
-  /// The machine, the syncs, and what to do about a cut, in words. Empty if there is nothing to say.
+  /// Describes the shared machine, the fsync settings, and what to do after a power loss. Empty if there is nothing to
+  /// say.
   public var sentence = ""
 }
 
@@ -27,7 +28,7 @@ extension PowerView {
     var syncs: Bool
     /// Otherwise it is that broker's default, and other brokers may have another one.
     var isOwn: Bool
-    /// Then a replica that lacks records may lead if it returns first, although the others have synced them.
+    /// Then a replica that lacks records may lead if it returns first, although the others have fsynced them.
     var allowsUncleanElection = false
   }
 

@@ -1,4 +1,4 @@
-/// What a round found out about the social platform.
+/// The social platform's state, from one poll of the monitor.
 public struct PlatformObservation: Sendable, Equatable {
   /// The platform on this machine, as its supervisor reports it.
   public enum Local: Sendable, Equatable {

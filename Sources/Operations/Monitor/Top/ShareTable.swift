@@ -4,7 +4,7 @@ import Primitives
 
 /// Share groups in `status` and `top`.
 extension GrowthTable {
-  /// The groups with trouble come first, and then those with the most lag. Nil if there are none.
+  /// The groups with problems come first, and then those with the most lag. Nil if there are none.
   static func shareGroups(_ model: ClusterModel, most: Int) -> GrowthTable? {
     let groups = model.groups.filter(\.isShareGroup).sorted { a, b in
       guard a.hasProblem == b.hasProblem else { return a.hasProblem }

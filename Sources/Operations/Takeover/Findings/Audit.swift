@@ -108,7 +108,7 @@ struct Audit {
     }
   }
 
-  // MARK: groups and rights
+  // MARK: groups and ACLs
 
   /// The groups that stand elsewhere here than at the source. A group that has members, or that has moved since the
   /// earlier look, cannot be compared.
@@ -135,7 +135,7 @@ struct Audit {
   }
 
   /// The entries that only one side has, apart from withheld ones and the fence of a switch. Empty unless both show
-  /// their rights.
+  /// their ACLs.
   func rights(onlyAt side: Side) -> [AccessControlEntry] {
     guard let ours = here.rights.all, let theirs = source.rights.all else { return [] }
     let fence = AccessControlEntry.fencedTopics(in: Array(theirs)).flatMap(AccessControlEntry.fence)

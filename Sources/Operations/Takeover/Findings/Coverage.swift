@@ -17,7 +17,7 @@ package struct Coverage: Sendable {
 
   init() {}
 
-  /// Counts what the audit covers. It needs both clusters' rights, and the source's hidden topics and groups.
+  /// Counts what the audit covers. It needs both clusters' ACLs, and the source's hidden topics and groups.
   /// - Parameter uncompared: groups that do not count.
   init(_ audit: Audit, without uncompared: [String] = []) {
     let source = audit.source

@@ -79,6 +79,6 @@ struct Divergence {
 }
 
 extension MirrorReport.Partition {
-  /// Whether it has a trouble that a rejoin mends.
+  /// Whether it has an error that a rejoin fixes.
   package var needsRejoin: Bool { [.diverged, .overtaken, .replaced, .compacted].contains(problem) }
 }

@@ -14,9 +14,9 @@ package struct Enrolment: Procedure {
   package private(set) var missingUsers: [String] = []
   /// Whether the brokers remove the passwords that the source withdraws.
   package private(set) var followsUsers = true
-  /// Whether the brokers keep withheld rights revoked. Those of release 0.3 do not.
+  /// Whether the brokers keep withheld ACLs revoked. Those of release 0.3 do not.
   package internal(set) var withholdsRights = true
-  /// The topics that are left out or hidden. It says nothing about groups and rights.
+  /// The topics that are left out or hidden. It says nothing about groups and ACLs.
   package private(set) var coverage = Coverage()
   private let rejoins: Bool
   private let keepsDeleted: Bool

@@ -20,10 +20,10 @@ package struct Promotion: Procedure {
     /// Sentences about what `status.completeUntil` does not hold for.
     package var problems: [String]
     package var partialTransactions: [PartialTransaction]
-    /// Topics that the copied rights name, but that are not here.
+    /// Topics that the copied ACLs name, but that are not here.
     package var absentTopics: [String]
 
-    /// The number of partitions whose leaders do not answer. Nothing is known about their troubles and transactions.
+    /// The number of partitions whose leaders do not answer. Nothing is known about their errors and transactions.
     package var silentPartitions: Int { max(0, status.partitionCount - status.partitions.count) }
   }
 

@@ -9,7 +9,7 @@ import Wire
 /// |-|-|
 /// | enrolling | the mirror is stored |
 /// | fencing | every broker refuses writes |
-/// | endingTransactions | each transaction has its markers, and withdrawn rights are gone |
+/// | endingTransactions | each transaction has its markers, and revoked ACLs are gone |
 /// | settling | the topics are copies, and every leader has compared its log with the source's |
 /// | comparing | the records were compared |
 /// | saving | those that exist only here are in a durable file. Without `discards`, this is the end |
@@ -29,7 +29,7 @@ package struct Rejoin: Procedure {
     package var removedUsers: [String] = []
     /// Groups that have read discarded records, and could not be moved back.
     package var runningGroups: [String] = []
-    /// Sentences about what the rejoin does not mend, or could not see.
+    /// Sentences about what the rejoin does not fix, or could not see.
     package var notes: [String] = []
   }
 

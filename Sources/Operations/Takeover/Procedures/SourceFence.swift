@@ -11,7 +11,7 @@ package enum SourceFence: Sendable {
   /// The operator has stopped all writers.
   case promise
 
-  /// The best fence that the source offers. It needs the source's statuses and rights.
+  /// The best fence that the source offers. It needs the source's statuses and ACLs.
   init(for source: ClusterFacts) {
     self = source.statuses != nil ? .mark : source.rights.all != nil ? .denial : .promise
   }

@@ -25,7 +25,7 @@ extension Switchover {
     [.look(.source, [.starts, .ends]), .look(.here, [.marks, .starts, .statuses, .producers])]
   }
 
-  /// Throws what waiting would not mend.
+  /// Throws errors that waiting would not fix.
   private func checkTopics(_ audit: Audit) throws {
     let here = audit.here
     let source = audit.source
@@ -130,7 +130,7 @@ extension Switchover {
     return [.look(.source, fence.aspects)]
   }
 
-  /// A shorter patience, because a transaction that is stuck behind the fence holds up all writers.
+  /// A shorter timeout, because a transaction that is stuck behind the fence holds up all writers.
   private var transactionDeadline: Deadline {
     var short = Deadline(milliseconds: deadline.milliseconds / 6)
     short.renew(at: deadline.since)
@@ -182,7 +182,7 @@ extension Switchover {
     ]
   }
 
-  /// Promotes once offsets and rights are equal. It trusts neither the brokers' report nor its own comparison alone.
+  /// Promotes once offsets and ACLs are equal. It trusts neither the brokers' report nor its own comparison alone.
   mutating func compareOffsetsAndRights(
     _ audit: Audit, since: Int64, ends: [TopicPartition: Int64], groups: [GroupFacts], at now: Int64
   ) throws -> [ProcedureEffect] {
@@ -216,7 +216,7 @@ extension Switchover {
     return try deadline.wait("these groups have other offsets here: \(others.listed)", at: now)
   }
 
-  /// The effect that waits for the last rights. Nil if they are here.
+  /// The effect that waits for the last ACLs. Nil if they are here.
   private func waitForRights(
     _ audit: Audit, _ status: MirrorStatus, since: Int64, at now: Int64
   ) throws -> ProcedureEffect? {

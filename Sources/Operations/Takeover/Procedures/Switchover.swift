@@ -14,7 +14,7 @@ import Wire
 /// | catchingUp | the mirror is a second behind, and old transactions have ended | yes |
 /// | comparing | the later records are equal | yes |
 /// | draining | every broker knows the fence, and the logs have the same ends | no |
-/// | auditing | offsets and rights are equal | no |
+/// | auditing | offsets and ACLs are equal | no |
 /// | promoting | this cluster's leaders take writes | no |
 /// | confirming | the source was searched for later records | no |
 /// | comparingAgain | the copied records are equal. Only if an earlier run has switched | no |

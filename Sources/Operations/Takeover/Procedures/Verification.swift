@@ -6,7 +6,7 @@ import Wire
 
 /// Reads a mirror and its source, and finds what differs. It changes nothing, and writers may go on.
 ///
-/// After a takeover it compares the copied records, and finds those that the source has beyond them. Offsets and rights
+/// After a takeover it compares the copied records, and finds those that the source has beyond them. Offsets and ACLs
 /// then have a life of their own.
 package struct Verification: Procedure {
   package struct Outcome {

@@ -40,7 +40,7 @@ extension ClusterFacts {
     }
   }
 
-  /// Tries the names in the rights, and an example of each pattern. Returns those that the login may not see.
+  /// Tries the names in the ACLs, and an example of each pattern. Returns those that the principal may not see.
   private func findHiddenTopics(of mirror: MirrorDefinition, in cluster: ClusterAccess) throws -> [String] {
     let named = (rights.all ?? []).filter { $0.pattern.type == .topic }.map(\.resourceName)
     var patterns: [String: String] = [:]

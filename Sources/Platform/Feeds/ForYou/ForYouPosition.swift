@@ -1,7 +1,7 @@
 import Primitives
 import Social
 
-/// A position in the posts for you: the time of the first page, and a short hash of each post that a page had.
+/// The ranked feed's pagination cursor: the time of the first page, and a short hash of each post already returned.
 ///
 /// Scores change between two pages, and another gateway may answer, so a rank or a score would repeat and skip posts.
 public struct ForYouPosition: Sendable, Hashable, CustomStringConvertible {

@@ -24,7 +24,7 @@ struct AsideWatch {
     newest = (aside, second)
   }
 
-  /// Nil if no record was set aside recently. Several consumers set the same record aside, and it counts once.
+  /// Nil if no record was quarantined recently. Several consumers quarantine the same record, and it counts once.
   func recent(at second: Int) -> (count: Int64, newest: SocialReader.Aside)? {
     guard let newest, second - newest.seenAt < Self.memory else { return nil }
     return (recentCounts.values.max() ?? 0, newest.aside)

@@ -5,7 +5,7 @@ import Sinks
 /// A probe is a record in `user-actions`, the topic that every consumer reads. The partitions take turns. A consumer has
 /// read a probe when the offset of its results has passed it.
 ///
-/// Time is the number of ticks, one for each second in which the gateway ran. So a gateway that got no processor time
+/// Time is the number of ticks, one for each second in which the gateway ran. So a gateway that got no CPU time
 /// does not blame brokers or consumers.
 struct ProbeCore {
   /// The time between two probes. `user-actions` is kept forever, so probes must be rare.

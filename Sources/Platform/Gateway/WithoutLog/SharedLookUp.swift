@@ -5,7 +5,7 @@ import Primitives
 /// Runs one look-up at a time, for all requests that have asked since the last one began. So a busy gateway makes few
 /// large queries, and no request gets an answer that is older than its question. It runs on the loop's thread.
 ///
-/// A locked table or a silent server can hold a query for many seconds. So when a query has outlasted the patience,
+/// A locked table or a silent server can hold a query for many seconds. So when a query has outlasted the timeout,
 /// every request gets nil at once, until that query has ended.
 final class SharedLookUp<Key: Sendable, Found: Sendable>: @unchecked Sendable {
   /// Blocks. Nil if the results cannot be read.

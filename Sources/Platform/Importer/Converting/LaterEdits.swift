@@ -59,7 +59,7 @@ final class LaterEdits {
     return try statement.step()
   }
 
-  /// The app's id. A post without one is filed under what it answers, after a blank, with which no id begins.
+  /// The app's id. A post without one is filed under its parent, after a space, with which no id begins.
   private static func name(of post: Event) -> String { post.appID ?? " \(post.about?.description ?? "")" }
 
   /// For a post without an id: the first earlier one with the same author, time and parent that has had no row in this
@@ -116,7 +116,7 @@ final class LaterEdits {
     try isRepeated && !file.has("SELECT 1 FROM seen_post WHERE id = ?", post.description)
   }
 
-  /// Tells of the posts that an export with posts no longer has. Call it after the last row.
+  /// Reports the posts that an export with posts no longer has. Call it after the last row.
   func noteOnMissingRows() throws -> String? {
     guard try file.has("SELECT 1 FROM seen_post") else { return nil }
     // A post's id is its author, a dash and 36 characters.

@@ -34,7 +34,7 @@ final class LedgerFile {
   init(path: String, isCopy: Bool) throws {
     connection = try Connection(path: isCopy ? "" : path, .write, patienceMilliseconds: 60_000)
     if !isCopy { try connection.useLog() }
-    // Events go to the log after their commit here. A power cut must not leave them without it.
+    // Events go to the log after their commit here. A power loss must not leave them without it.
     try connection.execute(
       """
       PRAGMA synchronous = FULL; PRAGMA cache_size = -16384; PRAGMA temp_store = FILE;

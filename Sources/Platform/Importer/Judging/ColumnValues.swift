@@ -4,12 +4,12 @@ import Social
 ///
 /// Apps hide a row with a flag, a code, or a time that only some rows have. Texts, counts and ids hide nothing.
 struct ColumnValues {
-  /// A column with more different values has no codes.
+  /// A column with more distinct values is not an enumeration.
   private static let mostCodes = 16
   /// If so many rows all have the same flag, it is not what hides some of them.
   private static let manyRows = 20
 
-  /// The first different values.
+  /// The first distinct values.
   private var counts: [String: Int] = [:]
   private var hasMore = false
   private var hasNegative = false
@@ -82,7 +82,7 @@ struct ColumnValues {
     values.filter(Vocabulary.isFalse) + (filled < rows || falses == 0 ? ["NULL"] : [])
   }
 
-  /// Only the numbers speak for a guess, because most rows are usually public.
+  /// A guess rests only on frequency, because most rows are usually public.
   private func withRival(_ guess: [String], rows: Int) -> [[String]] {
     let others = values.filter { !guess.contains($0) }
     let isAny = hasMore || others.contains(where: Vocabulary.looksLikeTime)

@@ -1,7 +1,7 @@
 import Primitives
 import Social
 
-/// A row of an answer from either store. Columns start at 0.
+/// A row of a query result from SQLite or PostgreSQL. Columns start at 0.
 package protocol ResultRow {
   func integer(_ column: Int32) -> Int64
   func text(_ column: Int32) -> String

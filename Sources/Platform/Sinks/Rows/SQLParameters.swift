@@ -48,7 +48,7 @@ extension SQLParameters {
     bind(5, optional: amendment.attachments)
   }
 
-  /// Sets a row of `aside`. `number` counts the records of the partition that were set aside before.
+  /// Sets a row of `aside`. `number` counts the records of the partition that were quarantined before.
   package func bind(aside record: LogRecord, _ reason: String, number: Int64) {
     bind(1, number % CommonLimits.asideCount)
     bind(2, record.offset)

@@ -185,7 +185,7 @@ extension TimelineView {
     return try rows.all(sql, user, first, last) { Report($0) }
   }
 
-  /// Those of these posts that a moderator has taken down for good.
+  /// Those of these posts that a moderator has taken down permanently.
   package func erasedByModerators(among posts: [PostID]) throws(DatabaseError) -> Set<PostID> {
     let sql = "SELECT 1 FROM terms WHERE user = ?1 AND target = ?2 AND erases = 1"
     return Set(try rows.own(sql, each: posts, { [$0.author, $0] }, read: { post, _ in post }))

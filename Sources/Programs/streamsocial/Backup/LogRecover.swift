@@ -7,7 +7,7 @@ import PosixFiles
 import Primitives
 import Records
 
-/// `streamsocial log recover`: saves records that were set aside, in a form that `produce` reads.
+/// `streamsocial log recover`: saves records that were quarantined, in a form that `produce` reads.
 enum LogRecover {
   private static let folder = Option.text(
     "folder", "PATH", help: "Read this -stray folder of a broker's disk, instead of the bucket")

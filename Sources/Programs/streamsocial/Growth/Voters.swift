@@ -4,7 +4,7 @@ import JSON
 import KafkaClient
 import Wire
 
-/// `streamsocial voters …`: which controllers elect the active one (KIP-853).
+/// `streamsocial voters …`: changes the membership of the KRaft quorum (KIP-853).
 enum Voters {
   static let command: Command = Command(
     "voters", summary: "Manage the voters of the KRaft controller quorum",
@@ -39,7 +39,7 @@ enum Voters {
     options: NodeCommands.options, examples: [Example("streamsocial voters replace 1 4", "node 4 instead of node 1")]
   ) { arguments in try await change(arguments, adding: 1, removing: 0) }
 
-  /// `adding` and `removing` are places among the arguments. What is done already is skipped, so a command can be
+  /// `adding` and `removing` are argument positions. Completed steps are skipped, so a command can be
   /// repeated after an interruption.
   private static func change(_ arguments: Arguments, adding: Int?, removing: Int?) async throws -> ExitCode {
     let commands = try NodeCommands(arguments)

@@ -5,7 +5,7 @@ import Primitives
 import Results
 import Sinks
 
-/// `streamsocial aside`: the records that consumers have set aside.
+/// `streamsocial aside`: the records that consumers have quarantined.
 enum AsideCommand {
   private static let limit = Option.integer(
     "limit", short: "n", in: 1...10_000, default: 20, help: "How many of the newest to show of each partition")
@@ -36,7 +36,7 @@ enum AsideCommand {
 
   private typealias Row = (aside: SocialReader.Aside, consumers: [Sink])
 
-  /// Each record once, although most are set aside by every consumer.
+  /// Each record once, although most are quarantined by every consumer.
   private static func rows(_ reader: SocialReader, limit: Int) throws -> [Row] {
     var rows: [String: Row] = [:]
     for sink in Sink.allCases {

@@ -124,7 +124,7 @@ enum MirrorCommand {
 extension MirrorStatus {
   var needsLogin: Bool { problems.contains { $0.hasSuffix("--source-config") } }
 
-  /// Whether the source's topics, records, offsets and rights of this moment are here.
+  /// Whether the source's topics, records, offsets and ACLs of this moment are here.
   func hasAll(from moment: Int64) -> Bool {
     min(completeUntil ?? -1, groupsCopiedAt ?? -1, rightsCopiedAt ?? -1) >= moment && problems.isEmpty
   }

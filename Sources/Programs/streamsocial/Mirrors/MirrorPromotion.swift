@@ -42,7 +42,7 @@ enum MirrorPromotion {
     return .success
   }
 
-  /// After the way back, the name of an old mirror must not seem to make this cluster take writes.
+  /// After a failback, the name of an old mirror must not seem to make this cluster take writes.
   private static func refuseIfReplaced(_ session: MirrorSession) async throws {
     let all = try await session.cluster.mirrorStatuses()
     guard all.contains(where: { $0.name == session.name && $0.word == .promoted && !$0.takesWrites }),

@@ -3,7 +3,7 @@ import Wire
 /// A user whom `sasl.jaas.config` in a broker's file names.
 package struct FileUser: WireStruct {
   package var name = ""
-  /// Nodes log in with this name, so only their files can change its password.
+  /// Nodes authenticate with this name, so only their files can change its password.
   package var isNode = false
   /// The password in the file no longer counts.
   package var isRevoked = false

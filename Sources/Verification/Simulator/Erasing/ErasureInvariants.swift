@@ -85,7 +85,7 @@ struct WordHolder {
 }
 
 extension NodeStorm {
-  /// The log's files on the machines of all nodes, also those that were set aside.
+  /// The log's files on the machines of all nodes, also those that were quarantined.
   fileprivate func files(of log: LogName) -> [WordHolder] { files(named: "\(log)") }
 
   fileprivate func files(named part: String) -> [WordHolder] {

@@ -2,7 +2,7 @@ import Primitives
 
 /// The beginning and the end of a history.
 extension NodeStorm {
-  /// P15: starts with empty directories. The founders must run, and the topics must exist.
+  /// P15: starts with empty directories. The initial voters must run, and the topics must exist.
   func found() {
     for index in present { start(index) }
     let runs = run(for: .seconds(20)) { present.allSatisfy { cluster.nodes[$0]?.isRunning == true } }

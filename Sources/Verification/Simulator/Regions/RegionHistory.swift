@@ -112,13 +112,13 @@ struct RegionHistory {
     try writeInWest()
   }
 
-  /// Records, offsets and rights are still on their way when the fence goes up.
+  /// Records, offsets and ACLs are still on their way when the fence goes up.
   private func hurry(after effect: ProcedureEffect) {
     func slowDown(_ node: Int?, milliseconds: ClosedRange<Int> = 200...3000) {
       pair.cutLink(of: node)
       pair.world.schedule(after: .milliseconds(Int64(pair.any(milliseconds)))) { [pair] in pair.cutLink(false) }
     }
-    // Only records wait for a node that copies neither the rights nor a group's offsets.
+    // Only records wait for a node that copies neither the ACLs nor a group's offsets.
     func copierOfRecordsAlone() -> Int? {
       let coordinators = (0..<2).map { west.leader(of: TopicPartition(InternalTopics.offsets, PartitionID($0)))?.node }
       return places.compactMap { west.leader(of: $0)?.node }.first { $0 != 0 && !coordinators.contains($0) }
@@ -131,10 +131,10 @@ struct RegionHistory {
       pair.world.run(for: .milliseconds(300))
     }
     guard effect.fencesSource else { return }
-    // While it waited for offsets or rights, the switch would get the last records, too.
+    // While it waited for offsets or ACLs, the switch would get the last records, too.
     if let node = copierOfRecordsAlone(), pair.world.network[east.hosts[0].name, west.hosts[node].name].isCut { return }
     pair.world.run(for: .milliseconds(Int64(pair.any(0...800))))
-    // The first node copies the rights.
+    // The first node copies the ACLs.
     if pair.random.chance(0.6) {
       slowDown(pair.random.chance(0.5) ? 0 : west.findCoordinator(of: RegionPair.group, type: 0))
     }
@@ -222,7 +222,7 @@ struct RegionHistory {
     }
   }
 
-  // MARK: the way back
+  // MARK: failback
 
   func goBack() throws {
     west.revoke(Self.right)

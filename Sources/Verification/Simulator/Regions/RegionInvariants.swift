@@ -16,7 +16,7 @@ import Wire
 /// - M6: after a rejoin the logs are equal, and every discarded record is in a file.
 /// - M7: without faults, every step comes to its end.
 /// - M8: during a switch the clusters never both take writes. One that cannot succeed stops no writer.
-/// - M9: rights are equal after "nothing lost". Withdrawn rights, passwords and topics stay away.
+/// - M9: ACLs are equal after "nothing lost". Revoked ACLs, passwords and topics stay away.
 /// - M10: an acknowledged commit is whole, in a cluster or in a file. A promotion names each half-visible transaction.
 /// - M11: `verify` finds other records exactly where there are some.
 struct RegionInvariants {

@@ -2,7 +2,7 @@ import Primitives
 import Security
 import Wire
 
-/// An administrator who grants and revokes rights, and a client that keeps trying what it may not do.
+/// An administrator who grants and revokes ACLs, and a client that keeps trying what it may not do.
 ///
 /// - A1: no broker takes a forbidden write, not even just after its start with an empty disk.
 /// - A2: in the end, every node has each acknowledged grant, and none whose revocation was acknowledged.

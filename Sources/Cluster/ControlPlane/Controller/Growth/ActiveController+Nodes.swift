@@ -5,7 +5,7 @@ import Wire
 
 /// Nodes that join, leave and restart. Operators ask for this with the settings in `NodeSettings`.
 extension ActiveController {
-  /// The metadata keeps every id for good.
+  /// The metadata keeps every id permanently.
   private static let mostNodes = 10_000
 
   /// Whether a node may register. Without an operator's word, it must at least follow the quorum, as a real one does.

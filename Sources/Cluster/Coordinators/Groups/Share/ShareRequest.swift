@@ -8,13 +8,13 @@ public struct ShareRequest: Sendable, Equatable {
     case describe
     /// Asks which partitions have a state.
     case partitions
-    /// Gives existing partitions new starts. The group must be empty, and is created if there is none.
+    /// Resets the start offsets of existing partitions. The group must be empty, and is created if there is none.
     case reset([TopicIDPartition: Offset])
     /// Sets the start offsets of partitions that have none. The group may have members.
     case initialize([TopicIDPartition: Offset])
     /// Deletes the states of these topics. The group must be empty.
     case forget(Set<TopicID>)
-    /// The shell has done what it could of an errand.
+    /// The shell has finished its requests to the share coordinators.
     case errandEnded(ShareErrand, failures: Set<TopicIDPartition>)
   }
 
@@ -46,7 +46,7 @@ public struct ShareRequest: Sendable, Equatable {
 public enum ShareResponse: Sendable, Equatable {
   case heartbeat(ShareGroupHeartbeatResponse)
   case described(ShareGroupDescribeResponse.DescribedGroup)
-  /// Those with a state, and those that will get one with the start 0 when a member comes.
+  /// Those with a state, and those that will get one with start offset 0 when a member joins.
   case partitions(Set<TopicIDPartition>, added: Set<TopicIDPartition>)
   /// A reset or a deletion has ended. It had no effect on these partitions, or an unknown one.
   case changed(failures: Set<TopicIDPartition>, unknownTopics: Set<TopicID>)
@@ -55,12 +55,12 @@ public enum ShareResponse: Sendable, Equatable {
   case errand(ShareErrand)
 }
 
-/// Work for the share coordinators, which store the group's positions.
+/// Work for the share coordinators, which store the share-partition state.
 public struct ShareErrand: Sendable, Equatable {
   public enum Step: Sendable, Equatable {
-    /// Creates the state with this start, unless there is one.
+    /// Creates the state with this start offset, unless there is one.
     case create(Offset)
-    /// Replaces the state by one with this start.
+    /// Replaces the state by one with this start offset.
     case reset(Offset)
     /// Like `reset`, unless the state already has a start offset.
     case initialize(Offset)
@@ -69,7 +69,7 @@ public struct ShareErrand: Sendable, Equatable {
 
   public let group: String
   public internal(set) var steps: [TopicIDPartition: Step] = [:]
-  /// Tells it from earlier ones, also of earlier leader epochs.
+  /// Distinguishes it from earlier ones, including those of earlier leader epochs.
   let number: UInt64
 }
 

@@ -2,8 +2,8 @@ import Machine
 import Primitives
 import Tiering
 
-/// The indexes and blocks that were downloaded for readers, in memory and within `streamsocial.remote.cache.bytes`.
-/// A download goes on when the request that caused it has ended, so that the next one finds it.
+/// The in-memory cache of remote segments' indexes and blocks, bounded by `streamsocial.remote.cache.bytes`.
+/// A download continues when the request that caused it has ended, so that the next one finds it.
 final class BlockCache {
   enum Content: Sendable {
     case index(PieceIndex)
@@ -28,7 +28,7 @@ final class BlockCache {
   private struct Entry {
     var state = State.loading
     let bytes: Int
-    /// Until then, a reader is expected. Only what another reader needs at once may take its place.
+    /// Until then, only a blocked reader's download may evict the entry.
     var neededUntil = Instant.distantFuture
     /// A reader has asked for it, and has not seen it yet.
     var isAwaited = false
@@ -45,7 +45,7 @@ final class BlockCache {
   private var refused: [() -> Void] = []
 
   private static let mostDownloads = 16
-  /// So that tiny entries cannot become very many.
+  /// The minimum charge per entry, which bounds the number of entries.
   private static let leastBytes = 32 << 10
   private static let expectation = TimeSpan.seconds(5)
 
@@ -55,10 +55,10 @@ final class BlockCache {
     self.capacity = capacity
   }
 
-  /// How far a reader may download ahead.
+  /// The read-ahead limit, in bytes.
   var window: Int { min(24 << 20, capacity / 2) }
 
-  /// A piece's index, or with `block` one of its blocks. Starts the download if there is room.
+  /// A remote segment's index, or with `block` one of its blocks. Starts the download if there is room.
   ///
   /// - Parameter wake: called once if the result is `loading`. Nil for reading ahead.
   func get(
@@ -111,7 +111,7 @@ final class BlockCache {
   }
 
   /// Each block that a reader waits for stays until the reader has seen it, and so does its index. Otherwise many
-  /// readers would keep throwing away each other's downloads.
+  /// readers would keep evicting each other's downloads.
   private func makeRoom(for wanted: Int, of piece: Piece, isUrgent: Bool) -> Bool {
     let now = data.now
     guard downloads < (isUrgent ? Self.mostDownloads : Self.mostDownloads * 3 / 4),
@@ -127,7 +127,7 @@ final class BlockCache {
     // A single batch may be larger than the cache.
     guard least <= capacity || (isUrgent && kept.isEmpty) else { return false }
     for (key, entry) in spare.sorted(by: { ($0.value.neededUntil, $0.key) < ($1.value.neededUntil, $1.key) }) {
-      // More than is needed, so that this is seldom done.
+      // Evicts more than necessary, to amortize the cost.
       guard bytes + wanted > (entry.neededUntil < now ? capacity / 8 * 7 : capacity) else { break }
       remove(key)
     }
@@ -142,7 +142,7 @@ final class BlockCache {
     for wake in waiting { wake() }
   }
 
-  /// Gives back the memory of what nobody has read for a minute.
+  /// Evicts the entries that nobody has read for a minute.
   func tick(at now: Instant) {
     for (key, entry) in entries where entry.neededUntil + .seconds(60) < now { remove(key) }
     wakeRefused()

@@ -3,7 +3,7 @@ import Primitives
 import Security
 import Wire
 
-// The rights that the consumer protocol requires. The handler checks the topics of regular expressions.
+// The ACLs that the consumer protocol requires. The handler checks the topics of regular expressions.
 
 extension ConsumerGroupHeartbeatRequest: AuthorizedRequest {
   mutating func authorize(_ access: Access, _ context: RequestContext) -> Permission<Response> {

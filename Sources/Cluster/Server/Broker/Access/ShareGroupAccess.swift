@@ -3,7 +3,7 @@ import Primitives
 import Security
 import Wire
 
-// The rights that share groups require on the group. The handlers check the topics of sessions and positions.
+// The ACLs that share groups require on the group. The handlers check the topics of sessions and positions.
 
 extension ShareGroupHeartbeatRequest: AuthorizedRequest {
   mutating func authorize(_ access: Access, _ context: RequestContext) -> Permission<Response> {

@@ -2,7 +2,7 @@ import Primitives
 import Security
 import Wire
 
-// The rights that requests about producers and transactions require.
+// The ACLs that requests about producers and transactions require.
 
 extension Access {
   func allows(_ operation: AclOperation, transactionalID: String) -> Bool {

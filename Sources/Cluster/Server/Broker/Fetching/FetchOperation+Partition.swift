@@ -44,7 +44,7 @@ extension FetchOperation {
   }
 
   /// Whether the client may read the partition. Followers may read all partitions, consumers those that they have
-  /// rights for.
+  /// permissions for.
   private func isAllowed(_ part: FetchedPartition) -> Bool {
     guard let access = context.access else { return true }
     if session.isFollower { return access.allowsOnCluster(.clusterAction) }

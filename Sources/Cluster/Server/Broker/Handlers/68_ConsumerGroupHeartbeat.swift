@@ -24,7 +24,7 @@ final class ConsumerGroupsHandler {
 
   func consumerGroupHeartbeat(_ context: RequestContext, _ request: ConsumerGroupHeartbeatRequest) {
     guard isEnabled else { return context.reply(ConsumerGroupHeartbeatResponse(.unsupportedVersion, Self.disabled)) }
-    // What an expression matches changes with the topics and with the rights to them.
+    // What an expression matches changes with the topics and with their ACLs.
     let version = cluster.topicsGeneration + cluster.securityGeneration
     guard let expression = groups.outdatedExpression(of: request, version: version) else {
       return pass(request, nil, context)

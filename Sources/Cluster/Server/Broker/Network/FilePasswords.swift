@@ -6,8 +6,8 @@ import Security
 import Settings
 import Wire
 
-/// Revokes a password in this broker's file for good, once the metadata has a user of the same name. Otherwise the old
-/// password would count again when that user is deleted.
+/// Revokes a password in this broker's file permanently, once the metadata has a user of the same name. Otherwise the
+/// old password would count again when that user is deleted.
 final class FilePasswords {
   private let cluster: ClusterView
   private let controller: ControllerCalls
@@ -55,7 +55,7 @@ extension BrokerConfiguration {
     }
   }
 
-  /// The users of the file with whose passwords this node logs in to the same listener of other nodes.
+  /// The users of the file with whose passwords this node authenticates to the same listener of other nodes.
   func nodeLogins(on listener: Endpoint) -> [String] {
     guard [controllerListener.name, interBrokerListener.name].contains(listener.name) else { return [] }
     return loginModules(of: listener).compactMap { module in

@@ -80,8 +80,8 @@ final class ListenerLogin {
 /// The users that a broker accepts: those created in the cluster, and those in its configuration file, which a new
 /// cluster starts with. A created user replaces the file's password for every mechanism.
 ///
-/// Nodes can log in only with credentials from the file. Otherwise anybody who may create users could create one that
-/// counts as a node.
+/// Nodes can authenticate only with credentials from the file. Otherwise anybody who may create users could create one
+/// that counts as a node.
 struct BrokerUsers: SaslCredentials {
   let login: ListenerLogin
   let created: [ScramMechanism: [String: ScramCredential]]

@@ -7,7 +7,7 @@ import WebTokens
 
 /// The passwords that a node's settings have for one listener. Empty without SASL.
 struct ListenerPasswords: Equatable {
-  /// How this node logs in to the same listener of other nodes.
+  /// How this node authenticates to the same listener of other nodes.
   enum Own: Equatable {
     case password(SaslMechanism, user: String, String)
     case tokens(TokenSource)

@@ -8,7 +8,7 @@ import WebTokens
 struct ListenerTokens {
   let supply: any KeySupply
   private var rules = BrokerTokenRules()
-  /// The users whose tokens are refused. Nil if nodes log in to this listener with tokens.
+  /// The users whose tokens are refused. Nil if nodes authenticate to this listener with tokens.
   private let nodes: NodeUsers?
 
   init(_ listener: Endpoint, _ configuration: BrokerConfiguration, log: Logger) throws(ConfigurationError) {

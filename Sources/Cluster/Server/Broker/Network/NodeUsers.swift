@@ -3,9 +3,9 @@ import Security
 import Settings
 
 /// The users that may be nodes of the cluster. An identity provider chooses its users' names, so a token with one of
-/// these names would get a node's rights.
+/// these names would get a node's permissions.
 ///
-/// `streamsocial.node.principal` names the nodes exactly. Without it, they are inferred from the way they log in.
+/// `streamsocial.node.principal` names the nodes exactly. Without it, they are inferred from the way they authenticate.
 struct NodeUsers {
   private let template: NodeNames?
   /// Nodes are anonymous on listeners without logins.

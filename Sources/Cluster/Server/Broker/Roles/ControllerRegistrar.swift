@@ -49,6 +49,6 @@ final class ControllerRegistrar {
 }
 
 extension ErrorCode {
-  /// What a removed node gets when it registers. With `streamsocial.node.principal`, it has also lost its rights.
+  /// What a removed node gets when it registers. With `streamsocial.node.principal`, it has also lost its permissions.
   var deniesAdmission: Bool { self == .invalidRegistration || self == .clusterAuthorizationFailed }
 }

@@ -123,7 +123,7 @@ struct NodeDirectory {
     on loop: any Loop
   ) throws -> MetadataLog {
     let path = "\(configuration.logDirectory)/\(QuorumWire.topic)-0"
-    // Without the synced offset, corruption cannot be told from the torn write of a crash.
+    // Without the fsynced offset, corruption cannot be told from the torn write of a crash.
     let refusesLoss = isSoleVoter(configuration, files) && SyncedMark(in: path, files).read() != nil
     let refusal = FileError(.inputOutput, operation: "recovery", path: path)
     do {

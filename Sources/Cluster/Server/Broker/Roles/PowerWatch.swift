@@ -8,7 +8,7 @@ import Primitives
 import Redundancy
 import Settings
 
-/// Finds the topics that may have lost acknowledged records in a power cut.
+/// Finds the topics that may have lost acknowledged records in a power loss.
 ///
 /// A broker suspects a cut if it starts after an unclean stop, and the page cache is gone: the machine has booted, or
 /// the file of this watch has to be read from the disk. If another replica has survived, the broker copies from it
@@ -53,7 +53,7 @@ final class PowerWatch {
     note = Note(
       boot: machine.boot ?? "", flushMessages: directory.configuration.sources.integer(.logFlushIntervalMessages),
       flushMessagesAtCut: last?.flushMessagesAtCut, cutAt: last?.cutAt ?? -1)
-    // Without use, the system would drop the file from its cache, and a killed process would look like a power cut.
+    // Without use, the system would drop the file from its cache, and a killed process would look like a power loss.
     timer = machine.data.timer { [loop = machine.data, disk = machine.files] in
       let parcel = Parcel(disk)
       loop.offload {

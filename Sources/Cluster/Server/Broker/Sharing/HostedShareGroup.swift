@@ -5,7 +5,7 @@ import Redundancy
 import Settings
 import Sharing
 
-/// What this broker has of one share group as a leader of partitions: sessions, share-partitions and counts.
+/// A share group's state on a partition leader: sessions, share-partitions and counts.
 final class HostedShareGroup {
   let id: String
   /// By member id.
@@ -81,7 +81,7 @@ final class HostedShareGroup {
   }
 }
 
-/// What all share-partitions of a broker use.
+/// The dependencies common to a broker's share-partitions.
 final class SharingParts {
   let data: DataLoop
   let partitions: HostedPartitions

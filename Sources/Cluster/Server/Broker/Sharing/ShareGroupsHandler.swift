@@ -5,7 +5,7 @@ import Primitives
 import Settings
 import Wire
 
-/// What a share group's coordinator is asked: ShareGroupHeartbeat (76), ShareGroupDescribe (77), and
+/// The group coordinator's share group APIs: ShareGroupHeartbeat (76), ShareGroupDescribe (77), and
 /// DescribeShareGroupOffsets (90), AlterShareGroupOffsets (91) and DeleteShareGroupOffsets (92).
 final class ShareGroupsHandler {
   private let cluster: ClusterView
@@ -152,7 +152,7 @@ final class ShareGroupsHandler {
 }
 
 extension ShareResponse {
-  /// Why a request has failed. Clients repeat one whose errand was not completed.
+  /// Why a request has failed. Clients retry one whose state change was not completed.
   fileprivate var error: (code: ErrorCode, message: String?) {
     if case .refused(let code, let message) = self { return (code, message) }
     return (.coordinatorNotAvailable, "A partition of \(InternalTopics.shareStates) or of the topic is not available.")

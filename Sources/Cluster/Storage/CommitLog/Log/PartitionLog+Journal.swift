@@ -53,7 +53,7 @@ extension PartitionLog {
   package var awaitsSync: Bool { config.flushMessages < .max && logEndOffset - durableEnd >= config.flushMessages }
   /// Whether some records can only become durable by a flush of the log's own files.
   package var needsOwnFlush: Bool { recoveryPoint < logEndOffset && (!runCounts || cover.end < logEndOffset) }
-  /// Whether the journal has something of this log that it has not synced yet.
+  /// Whether the journal has something of this log that it has not fsynced yet.
   package var awaitsJournal: Bool { cover.syncedEnd < cover.end || cover.unsyncedTruncation != nil }
 
   /// The lowest offset from which a power failure may bring back truncated records. Nil if it can bring back none.

@@ -84,7 +84,7 @@ extension PartitionLog {
     try afterFailureStop { () throws(LogError) in
       for run in patch.runs { try insertSegment(at: run.lowerBound, stem: patch.stem(of: run), now: now) }
       if patch.hasTransactions, let first = patch.runs.first { try rebuildTransactions(from: first.lowerBound) }
-      // This also syncs the directory.
+      // This also fsyncs the directory.
       try writeEpochs(durable: true)
       damaged = damaged.subtracting(patch.repaired)
       try writeDamage()

@@ -12,7 +12,7 @@ import Wire
 struct RegionBuckets {
   let pair: RegionPair
   private var regions: [Region] { [pair.east, pair.west] }
-  /// The names of the pieces that a claim of the bucket has set aside.
+  /// The names of the pieces that a claim of the bucket has quarantined.
   private var earlierAside: Set<String> = []
 
   /// Create it before the rejoins.

@@ -12,14 +12,14 @@ import Wire
 ///   was not committed.
 /// - B6: every transaction has ended as it did in the old cluster, and no group is beyond the end of a log. Nor is it
 ///   beyond what was committed at the moment, unless the restore names it.
-/// - B9: the topics and rights are those of the moment that the restore names, or later ones.
+/// - B9: the topics and ACLs are those of the moment that the restore names, or later ones.
 /// - B10: without the old settings, retention deletes nothing that the old cluster would have kept.
 final class RestoreTrial {
   private unowned let storm: NodeStorm
   private unowned let workload: BucketWorkload
   /// What was committed at some moments, the oldest first.
   private var past: [(at: Int64, logs: [TopicIDPartition: (end: Offset, latest: [[UInt8]: StoredRecord])])] = []
-  /// The topics and rights after each change.
+  /// The topics and ACLs after each change.
   private var catalogs: [(at: Int64, names: Set<String>)] = []
   private var backup: SimulatedBucket?
   private var cluster: NodeCluster?

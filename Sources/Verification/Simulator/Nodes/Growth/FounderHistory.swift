@@ -4,7 +4,7 @@ import Redundancy
 import Wire
 
 /// The way most clusters begin: one node has topics and clients, and an operator makes a safe cluster of it. Two nodes
-/// join. They get votes, and the topics get replicas, in either order. Then the founder loses its disk.
+/// join. They get votes, and the topics get replicas, in either order. Then the initial voter loses its disk.
 final class FounderHistory {
   /// What a single node has, and `join` copies.
   static let settings = ["default.replication.factor=1", "offsets.topic.replication.factor=1", "min.insync.replicas=1"]
@@ -34,7 +34,7 @@ final class FounderHistory {
     }
     if storm.invariants.violation == nil { replaceFounder() }
     isWriting = false
-    // `voters add` asks for this. Without it, a founder that is also cut off cannot know of its cluster.
+    // `voters add` asks for this. Without it, an initial voter that is also cut off cannot know of its cluster.
     storm.cluster.founder.knowsOthers = true
     growth.counters.growthsFromOne += 1
   }

@@ -12,7 +12,7 @@ import Primitives
 /// - N7: without faults, all nodes agree on the voters, and no removed node is among them.
 /// - N8: if the product says that N failures are tolerated, any N nodes can be killed (`ToleranceTrial`).
 /// - N9: `ReplicationPlan` ends however often it is interrupted, stops no writes, and leaves three replicas of everything.
-/// - N10: a single founder that loses its disk returns to its cluster.
+/// - N10: a single initial voter that loses its disk returns to its cluster.
 /// - N11: a node that has restarted says at some time that it is in sync, and then it is in all its ISRs.
 /// - N12: a removed node whose id is readmitted joins again, and stays.
 struct GrowthInvariants {

@@ -11,7 +11,7 @@ final class GrowthWorkload: Workload {
   private var checks = GrowthInvariants()
   private var admitted: Set<Int> = []
   private var gone: Set<Int> = []
-  /// The machine that is lost for good, until its node is removed.
+  /// The machine that is lost permanently, until its node is removed.
   private var lost: Int?
   /// The removed node that runs again, with an empty disk and its old settings.
   private var revenant: Int?

@@ -6,7 +6,7 @@ import Primitives
 import Records
 import SimulatedMachine
 
-/// Checks nodes that sync before they acknowledge. It often asks what a power failure would leave (`PowerCutTrial`).
+/// Checks nodes that fsync before they acknowledge. It often asks what a power failure would leave (`PowerCutTrial`).
 ///
 /// - J1: a log keeps the records that it calls durable. In the ISR, it keeps all committed records.
 /// - J2: a log comes back as it was, without gaps. Only its end may be missing.

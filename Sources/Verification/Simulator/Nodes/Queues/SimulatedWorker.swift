@@ -2,14 +2,14 @@ import Primitives
 import Sharing
 import Wire
 
-/// A member of the `QueueWorkload`. It accepts most records, and releases, rejects or renews others. While accidents
-/// happen, it may also dawdle, leave, or end without a word.
+/// A member of the `QueueWorkload`. It accepts most records, and releases, rejects or renews others. While faults
+/// are injected, it may also stall, leave or crash.
 final class SimulatedWorker {
   /// The records of one partition in one response.
   private struct Held {
     let id: TopicIDPartition
     let jobs: [QueueHistory.Job]
-    /// The offsets that were locked. Those without a job are gaps.
+    /// The offsets that were acquired. Those without a job are gaps.
     let offsets: [Offset]
     let asked: QueueHistory.Moment
   }
