@@ -199,10 +199,12 @@ def test_requests_that_wait_in_vain_delay_nobody(gateway):
         pass
     stream.close()
     gateway.get(f"/v1/search?after={at}")
+    # Those that time out are answered, and a full page would have another test's large posts.
+    target = "/v1/search?limit=1&after=user-actions-0@999999999"
     waiting = []
     for _ in range(600):
         waiting.append(socket.create_connection(("127.0.0.1", gateway.port), timeout=30))
-        request = f"GET /v1/search?after=user-actions-0@999999999 HTTP/1.0\r\nHost: 127.0.0.1:{gateway.port}\r\n\r\n"
+        request = f"GET {target} HTTP/1.0\r\nHost: 127.0.0.1:{gateway.port}\r\n\r\n"
         waiting[-1].sendall(request.encode())
     gateway.get("/v1/search")
     gateway.get(f"/v1/search?after={at}")
