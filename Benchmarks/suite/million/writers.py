@@ -132,4 +132,9 @@ def count_missing(acknowledged: Iterable[tuple[str, str]], log: Iterable[str]) -
     stored = dict(line.split(" ", 1) for line in log)
     # The gateway adds fields to some events.
     changed = ((text, stored.get(at, "{}")) for at, text in acknowledged if stored.get(at) != text)
-    return sum(not json.loads(sent).items() <= json.loads(found).items() for sent, found in changed)
+    return sum(not json.loads(sent).items() <= as_sent(json.loads(found)).items() for sent, found in changed)
+
+
+def as_sent(record: dict[str, object]) -> dict[str, object]:
+    """A lock is stored as a suspension, so that older releases hide the account."""
+    return record | {"type": "lock", "user_id": record["target_id"]} if record.get("means") == "lock" else record
