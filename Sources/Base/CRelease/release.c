@@ -2,7 +2,7 @@
 // replaces the weak one. If the module itself knew the commit, each commit would recompile all modules that import it.
 #include "include/release.h"
 
-#define NUMBER "0.5.0"
+#define NUMBER "0.6.0"
 
 #ifdef COMMIT
 const char *release_version(void) { return NUMBER "+" COMMIT; }
