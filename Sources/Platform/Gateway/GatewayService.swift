@@ -5,6 +5,7 @@ import Feeds
 import HTTPServer
 import JSON
 import KafkaClient
+import PostgresResults
 import Primitives
 import ProcessResources
 import Sinks
@@ -40,6 +41,7 @@ final class GatewayService: @unchecked Sendable {
   private let deletions = DeletionWatch()
   private var saveUpgrade: Task<Void, Never>?
   private var deletionSearch: Task<Void, Never>?
+  private var failoverWatch: Task<Void, Never>?
   /// Stream requests that arrived before the log was read. They wait, because after an error browsers do not reconnect.
   private var early: [(HTTPRequest, HTTPResponder)] = []
   /// The reason why there is no intake yet.
@@ -51,6 +53,7 @@ final class GatewayService: @unchecked Sendable {
     _ options: GatewayOptions, _ loop: EventLoop, _ server: HTTPServer, _ answers: Answers, _ reader: SocialReader,
     say: @escaping @Sendable (String) -> Void, failed: @escaping @Sendable (GatewayError) -> Void
   ) {
+    reader.place.database?.enforceFailoverFloor()
     self.loop = loop
     self.server = server
     self.answers = answers
@@ -108,6 +111,10 @@ final class GatewayService: @unchecked Sendable {
       intake?.textLimits = textLimits
       intake?.textCheck = textCheck
       intake?.onBookmark = { [answers] partition, offset in answers.lastBookmarks[partition] = offset }
+      if let store = reader.place.database {
+        let watch = FailoverWatch(store: store, counts: counts, bootstrapServers: bootstrapServers)
+        failoverWatch = Task.detached { await watch.run() }
+      }
       guard servesStreams else { return doWithoutLog() }
       serveLogEnds(counts)
       saveUpgrade = Task.detached { [servers = bootstrapServers, place = reader.place, say] in
@@ -198,6 +205,7 @@ final class GatewayService: @unchecked Sendable {
       deletionSearch?.cancel()
       saveUpgrade?.cancel()
       logEnds?.cancel()
+      failoverWatch?.cancel()
       answers.close()
       loop.stop()
       done()

@@ -13,6 +13,8 @@ struct CursorCache {
 
   init(_ generation: PostgresGeneration) { self.generation = generation }
 
+  var offsets: [PartitionName: Int64] { progress.mapValues(\.next) }
+
   /// Returns whether to discard query plans: a plan that was made for nearly empty tables is bad for full ones.
   mutating func refresh(from server: PostgresConnection) throws(DatabaseError) -> Bool {
     let (schema, counts) = (generation.schema, generation.counts)

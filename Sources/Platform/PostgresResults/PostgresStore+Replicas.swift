@@ -30,7 +30,6 @@ extension PostgresStore {
           if let generation = ready.current(needed) { barrier.append(try readCursors(of: generation)) }
         }
         let progress = barrier.first { $0.generation.sink == sink }?.progress ?? [:]
-        if let floor = outageFloor { barrier.append(floor) }
         if let value = readFromReplica(sink, barrier, ready, body) { return .success(value) }
         result = body(progress)
       } catch {
@@ -59,6 +58,7 @@ extension PostgresStore {
           if let idle = lease.session { idle } else { try ReplicaSession(pool.connect(toReplica: lease.server)) }
         lease.session = session
         guard try session.reaches(barrier, in: ready, of: self, waits: lease.waits && tried.isEmpty) else { continue }
+        if let timeline = session.cursors[.timeline], isStale(timeline) { continue }
         let result = ReplicaSession.current.withValue(session) { body(session.cursors[sink]?.progress ?? [:]) }
         let value = try result.get()
         outcome = .served
@@ -78,16 +78,5 @@ extension PostgresStore {
   {
     if let session = ReplicaSession.current.get() { return try body(session.connection) }
     return try pool.with(body)
-  }
-
-  /// While there is no primary, the timeline's cursors that this process last read from one.
-  private var outageFloor: CursorCache? {
-    pool.address.allowsReplicaReads && !pool.hasPrimary ? primaryTimeline.withLock { $0?.cache } : nil
-  }
-
-  /// Keeps a lagging standby from undoing blocks and deletions when it stands in for the primary.
-  func rejectStaleStandby(_ timeline: PostgresGeneration) throws(DatabaseError) {
-    guard let floor = outageFloor, try !readCursors(of: timeline).covers(floor) else { return }
-    throw .away("the primary is unavailable, and the standby lags behind it. Restart the primary, or promote a standby")
   }
 }

@@ -14,8 +14,8 @@ public final class PostgresStore: Sendable, CustomStringConvertible {
   let prefix: String
   private let known = Mutex<(generations: [PostgresGeneration], epoch: Int, until: ContinuousClock.Instant)?>(nil)
   private let cursors = Mutex<[Sink: (cache: CursorCache, epoch: Int)]>([:])
-  /// The timeline's cursors, as last read from a primary.
-  let primaryTimeline = Mutex<(cache: CursorCache, epoch: Int)?>(nil)
+  /// Nil unless it is enforced.
+  let failoverFloor = Mutex<FailoverFloor?>(nil)
   let router = Mutex(ReplicaRouter())
 
   /// Connects in the background.
@@ -131,8 +131,11 @@ extension PostgresStore: ResultStore {
     throws(DatabaseError) -> Result
   {
     if let generation = try current(sink) {
-      if sink == .timeline { try rejectStaleStandby(generation) }
-      return try body(Tables(store: self, generation: generation))
+      let epoch = pool.epoch
+      try rejectStaleServer()
+      let result = try body(Tables(store: self, generation: generation))
+      if pool.epoch != epoch { try rejectStaleServer() }
+      return result
     }
     // Without other results, answers are only incomplete. Without the timeline's, blocks would not hold.
     guard sink != .timeline else { throw DatabaseError(state: "55000", "the timeline's results are being built") }
@@ -172,12 +175,8 @@ extension PostgresStore: ResultStore {
       throw error
     }
     cursors.withLock { [cache] in $0[sink] = (cache, epoch) }
-    if sink == .timeline, isPrimary, pool.epoch == epoch {
-      primaryTimeline.withLock { [cache] last in
-        // Concurrent reads finish in any order.
-        if let newer = last, newer.epoch == epoch, newer.cache.covers(cache) { return }
-        last = (cache, epoch)
-      }
+    if sink == .timeline, pool.epoch == epoch {
+      failoverFloor.withLock { [cache] in $0?.observe(cache.offsets, epoch: epoch, isPrimary: isPrimary) }
     }
     return cache
   }

@@ -9,6 +9,7 @@ struct DatabaseWatch: Sendable {
   private let store: PostgresStore
   private let name: String
   private var members: [PlatformMember] = []
+  /// Whether a server has results of the timeline that are safe to serve.
   private var hasTimeline = false
   /// The consumer group whose results readers get.
   private(set) var groups: [Sink: String] = [:]
@@ -24,7 +25,7 @@ struct DatabaseWatch: Sendable {
     let hasReported = (try? store.report(part: PlatformMember.gateway, name: name)) != nil
     watch.members = hasReported ? (try? store.members()) ?? [] : []
     guard let generations = try? store.generations() else { return watch }
-    watch.hasTimeline = generations.contains { $0.sink == .timeline && $0.isReady }
+    watch.hasTimeline = generations.contains { $0.sink == .timeline && $0.isReady } && store.hasCurrentServer()
     for generation in generations where generation.isReady || groups[generation.sink] == nil {
       watch.groups[generation.sink] = generation.group
     }
