@@ -291,6 +291,7 @@ def test_dropped_results_are_rebuilt(machines, primary):
 def test_lost_commits_are_repeated_from_the_log(site):
     primary, (one, two) = site.primary, site.start_two()
     society.live(one.gateway, 100, seed=1)
+    one.verify()
     standby = site.enter_context(contextlib.closing(Postgres(site.standby_port, primary)))
     standby.kill()
     for user in range(1, 10):

@@ -244,3 +244,45 @@ def test_a_stale_replica_serves_nothing_during_or_after_a_failover(scratch):
         stale.sql("SELECT pg_reload_conf()")
         site.wait_until_serving(stale)
         assert site.timeline("reader") == []
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("options", ["", "?target_session_attrs=primary"])
+def test_a_gateway_that_starts_in_an_outage_checks_standbys_against_the_log(tmp_path, options):
+    with contextlib.ExitStack() as stack:
+        site = Site(stack, tmp_path)
+        safe, stale = site.replicas
+        for author in ("first", "second"):
+            site.follow_and_post("reader", author)
+        site.wait_until_serving(safe, stale)
+        stale.kill()
+        site.send("block", "first", target_id="reader")
+        site.wait_until_serving(safe)
+        safe.kill()
+        site.send("post", "first", text="hides nothing")
+        site.machine.down()
+        site.primary.kill()
+        stale.start()
+        site.machine.environment["STREAMSOCIAL_DATABASE"] += options
+        site.machine.up()
+
+        def statuses():
+            status, _, answer = site.gateway.ask("GET", "/v1/users/reader/timeline")
+            assert status == 503 or [post["text"] for post in answer["posts"]] == ["second"]
+            return {status, site.gateway.ask("GET", "/health/readable")[0]}
+
+        until(lambda: statuses() == {503} and work(stale)[0] > 200, 60, "the stale standby is rejected")
+        stale.kill()
+        safe.start()
+        until(lambda: statuses() == {200}, 60, "a standby that lacks only a post serves")
+        safe.kill()
+        stale.start()
+        until(lambda: statuses() == {503}, 60, "the gateway is unreadable again")
+
+        # The consumers cannot replay the block without the broker.
+        site.cluster.kill(1)
+        stale.promote()
+        stale.sql("SELECT pg_stat_statements_reset()")
+        until(lambda: statuses() == {503} and work(stale)[0] > 200, 60, "the promoted standby is rejected")
+        site.cluster.start(1)
+        until(lambda: statuses() == {200}, 120, "the consumers have replayed the block")

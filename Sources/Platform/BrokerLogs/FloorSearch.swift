@@ -34,10 +34,17 @@ package struct FloorSearch {
   private func lower(_ floor: Int64, to start: Int64, in partition: PartitionName) throws -> Int64 {
     var end = floor
     while end > start {
-      let chunk = max(start, end - Self.chunkRecords)..<end
-      let records = try logs.records(of: .events(partition), at: chunk)
-      if let last = records.last(where: { mayHide($0, in: partition) }) { return last.offset + 1 }
-      end = chunk.lowerBound
+      let first = max(start, end - Self.chunkRecords)
+      var next = first
+      var hiding: StoredRecord?
+      while next < end {
+        let piece = try logs.read(.events(partition), from: next, upTo: end)
+        guard piece.next > next else { return end }
+        hiding = piece.records.last(where: { mayHide($0, in: partition) }) ?? hiding
+        next = piece.next
+      }
+      if let hiding { return hiding.offset + 1 }
+      end = first
     }
     return end
   }
