@@ -40,7 +40,12 @@ package final class DeletionWatch: Sendable {
     while !Task.isCancelled {
       do {
         defer { horizons.withLock { $0 = search.journal.erasedBelow } }
-        guard let found = try await search.step() else { continue }
+        let began = ContinuousClock.now
+        guard let found = try await search.step() else {
+          // A long log without deletions, such as an import, must not take a core from the requests.
+          try? await Task.sleep(for: min(began.duration(to: .now) * 4, .seconds(1)))
+          continue
+        }
         latest.withLock { $0 = found }
       } catch {
         if error is DatabaseError || error is SocialReader.TimelineBehind { latest.withLock { $0 = nil } }
