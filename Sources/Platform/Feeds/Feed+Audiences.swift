@@ -12,6 +12,7 @@ final class KnownAudiences {
 extension Feed {
   /// The viewer with the access that decides about these posts. `around` has their threads, and gets the owners' locks.
   func informedViewer(of posts: [PostFacts?], completing around: inout Relations) throws(DatabaseError) -> Viewer {
+    try loadBlocks(with: posts.flatMap { [$0?.post.author, $0?.about?.author, $0?.share?.user] }.compactMap(\.self))
     var owners: Set<UserID> = []
     var locked: Set<UserID> = []
     for case let post? in posts {
@@ -38,6 +39,7 @@ extension Feed {
   /// The viewer with the access to these private accounts.
   func informedViewer(visiting owners: Set<UserID>) throws(DatabaseError) -> Viewer {
     guard let user = viewer.user, !owners.isEmpty else { return viewer }
+    try loadBlocks(with: Array(owners))
     var visitor = viewer
     visitor.learnAccess(to: owners, given: try view.ties(for: owners.map { Reaction(user, to: .user($0), at: 0) }))
     return visitor
@@ -107,6 +109,7 @@ extension Feed {
     }
     return try .filled(to: limit, from: list, position: \.id) { fans throws(DatabaseError) in
       let ties = try view.ties(for: fans.map(\.reaction))
+      try loadBlocks(with: fans.map(\.reaction.user))
       return fans.map { isListed($0, ties) ? $0.reaction.user : nil }
     }
   }

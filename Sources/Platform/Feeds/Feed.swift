@@ -7,11 +7,20 @@ import Visibility
 /// Loads the facts that the rules need for one viewer.
 struct Feed {
   let view: TimelineView
-  let viewer: Viewer
+  let loaded: LoadedViewer
   /// The viewer's first follows, if they were asked for.
   let follows: [Reaction]
   let cleared: ClearedChecks.Access?
   let audiences = KnownAudiences()
+
+  var viewer: Viewer { loaded.viewer }
+
+  init(view: TimelineView, viewer: Viewer, follows: [Reaction], cleared: ClearedChecks.Access?) {
+    self.view = view
+    self.follows = follows
+    self.cleared = cleared
+    loaded = LoadedViewer(viewer)
+  }
 
   /// The posts without counts; for a share it is the shared post. Nil for those that are missing or hidden.
   func visible(_ ids: [PostID]) throws(DatabaseError) -> [VisiblePost?] {
@@ -72,6 +81,7 @@ struct Feed {
   /// Adds the counts and the viewer's marks.
   func counted(_ posts: [VisiblePost]) throws(DatabaseError) -> [VisiblePost] {
     var posts = posts
+    try loadBlocks(with: posts.map(\.post.author))
     let tallies = try view.tallies(of: posts.map(\.post), for: viewer.user)
     for (place, tally) in tallies.enumerated() {
       posts[place].likes = posts[place].isPlaceholder ? 0 : tally.likes

@@ -21,6 +21,8 @@ public final class FeedReader {
   var appealable: Set<PostID> = []
   /// For a moderator's search, from which blocks and mutes hide nothing.
   var ignoresBlocks = false
+  /// The simulation lowers it, because its users have few blocks.
+  package var preloadedBlocks = TimelineView.preloadedBlocks
 
   /// Without `cleared`, every check is made.
   public init(_ results: SocialReader, cleared: ClearedChecks.Access? = nil) {
@@ -35,7 +37,7 @@ public final class FeedReader {
     try results.view { view throws(DatabaseError) in
       var view = view
       view.pardoned = pardoned
-      var found = try view.viewer(user, follows: follows)
+      var found = try view.viewer(user, follows: follows, blockLimit: preloadedBlocks)
       if ignoresBlocks {
         var relations = Relations()
         relations.bonds = found.viewer.relations.bonds.filter { $0.key.kind != .block && $0.key.kind != .mute }
@@ -44,8 +46,9 @@ public final class FeedReader {
       found.viewer.sight = sight
       found.viewer.caseSubject = caseSubject
       found.viewer.appealable = appealable
-      lastViewer = found.viewer
-      return try body(Feed(view: view, viewer: found.viewer, follows: found.follows, cleared: cleared))
+      let feed = Feed(view: view, viewer: found.viewer, follows: found.follows, cleared: cleared)
+      defer { lastViewer = feed.viewer }
+      return try body(feed)
     }
   }
 }

@@ -112,6 +112,7 @@ struct Inbox {
     let mentioning = try naming(quoted, keys: keys)
     let sanctioned = try feed.ownPosts(notices.filter { $0.terms != nil }.compactMap { $0.post.flatMap { posts[$0] } })
     let accepting = try feed.stillAccepting(among: notices.filter { $0.kind == .followAccepted }.flatMap(\.names))
+    try feed.loadBlocks(with: ids.map(\.author))
     return notices.map { notice -> Notice? in
       var notice = notice
       if notice.terms != nil || notice.kind == .followAccepted {
@@ -164,7 +165,7 @@ struct Inbox {
     while found.count < count, let first = try rows.slot(of: user, groups: count, before: end) {
       var groups = Array(try rows.groups(of: user, in: first..<end))
       // Without its hidden people, a group can only be older.
-      if viewer.estranged.isEmpty {
+      if viewer.estranged.isEmpty, !viewer.isPartial {
         let newer = groups.filter { $0.value.newest >= before && !hasCostlyComments($0.key, $0.value) }
         let barred = try barredReactions(in: newer)
         let shown = Set(newer.map(\.key).filter { barred.ids[$0.about] == nil && !hasRequests($0) })
@@ -200,6 +201,7 @@ struct Inbox {
       let candidates = zip(lists, try lateReactions(in: keys)).map { $0 + $1 }
       if depth > Self.checkedShares { try barPrivateShares(in: keys, lists, &barred) }
       try barComments(among: zip(keys, candidates).filter { costly.contains($0.0) }.flatMap { $0.1 }, &barred)
+      try feed.loadBlocks(with: candidates.joined().map(\.reaction.user))
       let unreadIDs = try unread(in: keys, candidates)
       var large: [(group: Group, notice: Notice)] = []
       var deeper: [(key: Group, value: Sum)] = []
@@ -211,8 +213,8 @@ struct Inbox {
         let people = heeded.filter { met.insert($0.reaction.user).inserted }
         for told in list where viewer.hides(told.reaction.user) { met.insert(told.reaction.user) }
         let isWhole = list.count < depth || met.count == Int(sum.people)
-        let isCheaperToSubtract = cachedHidden[group] != nil || Int(sum.people) > 2 * viewer.estranged.count
-        let isLarge = people.count >= 3 && isCheaperToSubtract
+        var isLarge = people.count >= 3
+        if isLarge, cachedHidden[group] == nil { isLarge = try hasFewerBlocks(thanHalfOf: sum) }
         let isUnread = candidates[place].contains { unreadIDs.contains($0.id) && heeds($0, group) }
         // Reactions from fast clocks stand before those that came later.
         let mayHideUnread = !isUnread && list.count == depth && list.allSatisfy { $0.id.milliseconds > mark.time }
@@ -242,6 +244,12 @@ struct Inbox {
     return notices
   }
 
+  /// If so, all of the viewer's blocks and mutes are loaded afterwards.
+  private func hasFewerBlocks(thanHalfOf sum: Sum) throws(DatabaseError) -> Bool {
+    guard try feed.loadAllBlocks(ifFewerThan: Int(sum.people) / 2) else { return false }
+    return Int(sum.people) > 2 * viewer.estranged.count
+  }
+
   /// A small group is read whole. In these large ones, each hidden person is looked up.
   private func subtractingHiddenPeople(
     from large: [(group: Group, notice: Notice)], costly: Set<Group>, _ known: BarredReactions
@@ -267,7 +275,8 @@ struct Inbox {
 
   /// Whether it is cheaper to check the comments that a notification may name than to find all barred ones.
   private func hasCostlyComments(_ group: Group, _ sum: Sum) -> Bool {
-    group.kind == .comment && max(Int(sum.people), viewer.estranged.count) >= CountLifetime.minimumWork
+    guard group.kind == .comment else { return false }
+    return viewer.isPartial || max(Int(sum.people), viewer.estranged.count) >= CountLifetime.minimumWork
   }
 
   /// Adds those of these comments that count for nobody. It uses no cache, because it decides who is named.
@@ -287,9 +296,11 @@ struct Inbox {
     -> [Notice]
   {
     if groups.isEmpty { return [] }
-    let lists = zip(groups, try rows.newest(in: groups, count: Self.maximumRequests)).map { group, all in
-      all.sorted { $0.id > $1.id }.prefix(Self.maximumRequests).filter { heeds($0, group) }
+    let newest = try rows.newest(in: groups, count: Self.maximumRequests).map { all in
+      Array(all.sorted { $0.id > $1.id }.prefix(Self.maximumRequests))
     }
+    try feed.loadBlocks(with: newest.joined().map(\.reaction.user))
+    let lists = zip(groups, newest).map { group, list in list.filter { heeds($0, group) } }
     let ties = try view.ties(for: lists.joined().map(\.reaction))
     let unreadIDs = try unread(in: groups, lists)
     var notices: [Notice] = []

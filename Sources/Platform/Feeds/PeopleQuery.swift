@@ -49,10 +49,11 @@ extension FeedReader {
     try results.view { view throws(DatabaseError) in
       var viewer = lastViewer ?? Viewer()
       if viewer.user != user { viewer = try view.viewer(user).viewer }
-      let people = try Feed(view: view, viewer: viewer, follows: [], cleared: cleared).people(
-        users.sorted(), withBio: false)
+      let feed = Feed(view: view, viewer: viewer, follows: [], cleared: cleared)
+      let people = try feed.people(users.sorted(), withBio: false)
       let meant = try view.users(mentionedAs: mentions)
-      return (people.filter { !$0.parts.isEmpty }, meant.filter { !viewer.hides($0.value) })
+      try feed.loadBlocks(with: Array(meant.values))
+      return (people.filter { !$0.parts.isEmpty }, meant.filter { !feed.viewer.hides($0.value) })
     }
   }
 
@@ -118,6 +119,7 @@ extension Feed {
   /// Those who are not hidden, suspended or deleted.
   func present(_ users: [UserID]) throws(DatabaseError) -> [UserID] {
     let absences = try view.absences(among: users)
+    try loadBlocks(with: users)
     return users.filter { absences[$0] != .deleted && viewer.lists($0, isSuspended: absences[$0] != nil) }
   }
 
@@ -155,6 +157,7 @@ extension Feed {
       if owner != stored[place].user { people[place].parts[.handle] = nil }
       cleared?.note(check(place), isClear: owner == stored[place].user)
     }
+    try loadBlocks(with: users)
     return people.compactMap { viewer.show($0) }
   }
 
@@ -174,6 +177,7 @@ extension Feed {
     return try .filled(to: limit, from: list, position: \.id) { fans throws(DatabaseError) in
       let reactions = fans.map(\.reaction)
       let blocks = try target.post == nil ? view.ties(for: reactions) : view.relations(for: reactions, deletionsOf: [])
+      try loadBlocks(with: reactions.map(\.user))
       return fans.map { fan -> UserID? in
         let counts = target.post == nil ? blocks.isInForce(follow: fan.reaction) : blocks.counts(fan.reaction)
         return counts && viewer.lists(fan.reaction.user, isSuspended: fan.isSuspended) ? fan.reaction.user : nil
@@ -183,6 +187,7 @@ extension Feed {
 
   fileprivate func profile(of user: UserID) throws(DatabaseError) -> Profile? {
     let absence = try view.absences(among: [user])[user]
+    try loadBlocks(with: [user])
     let access = viewer.access(toProfileOf: user, isSuspended: absence != nil)
     guard absence != .deleted, access != .nothing, let person = try people([user], withBio: true).first else {
       return nil

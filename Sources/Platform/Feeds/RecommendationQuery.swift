@@ -69,6 +69,8 @@ private struct RecommendationQuery {
     self.feed = feed
     self.model = model
     self.limit = limit
+    let fans = try feed.view.fans(of: .user(user), before: .afterAll, count: Self.newFollowerCount)
+    try feed.loadBlocks(with: feed.follows.map(\.recipient) + fans.map(\.reaction.user) + tastes)
     let viewer = feed.viewer
     var rejected = Set(try feed.view.rejected(by: user))
     if flaw("rejected people are recommended") { rejected = [] }
@@ -76,7 +78,6 @@ private struct RecommendationQuery {
     let followed = feed.follows.filter { viewer.heeds($0) }.sorted { $0.stamp > $1.stamp }.map(\.recipient)
     excluded = unwanted.union(followed + [user])
 
-    let fans = try feed.view.fans(of: .user(user), before: .afterAll, count: Self.newFollowerCount)
     let newest = fans.sorted(by: >).prefix(Self.newFollowerCount).map(\.reaction).filter { viewer.heeds($0) }
     let isLocked = viewer.relations.holds(user, .lock, user)
     let followers = try feed.granted(newest, locked: isLocked ? [user] : []).map(\.user)
@@ -89,7 +90,8 @@ private struct RecommendationQuery {
   }
 
   mutating func run(now: Int64?) throws(DatabaseError) -> [Recommendation] {
-    let ranked = model.leads(for: user, following: friends, newFollowers: newFollowers, tastes: tastes, excluded: excluded)
+    let ranked = model.leads(
+      for: user, following: friends, newFollowers: newFollowers, tastes: tastes, excluded: excluded)
     if let now {
       fresh = try FreshAccounts(feed, candidates: ranked.map(\.user), now: now)
       activeSince = now - Self.activeMilliseconds
@@ -105,7 +107,9 @@ private struct RecommendationQuery {
   /// Friends of friends and followers, for a user whose surroundings are newer than the model, or private.
   private func presentNeighbours() throws(DatabaseError) -> [Lead] {
     let follows = try feed.view.bonds(of: feed.present(Array(friends.prefix(20))), .follow, limit: 50)
-    let order = Dictionary(grouping: follows, by: \.recipient).sorted { ($0.value.count, $1.key) > ($1.value.count, $0.key) }
+    let order = Dictionary(grouping: follows, by: \.recipient).sorted {
+      ($0.value.count, $1.key) > ($1.value.count, $0.key)
+    }
     return order.map { Lead($0.key, friend: $0.value.first?.user) } + newFollowers.map { Lead($0, isFollower: true) }
   }
 

@@ -104,6 +104,7 @@ extension Feed {
     var shown = try visible(comments.map(\.id))
     if flaw("a deleted comment cuts off its replies") { return shown }
     guard depth < Self.mostLevels.below else { return shown }
+    try loadBlocks(with: comments.flatMap { [$0.id.author, $0.parent.author] })
     let holes = comments.indices.filter { shown[$0] == nil }.compactMap { place in
       viewer.placeholder(for: comments[place].id, about: comments[place].parent, isOwnThread: isOwnThread).map {
         (place: place, post: $0)
@@ -124,6 +125,7 @@ extension Feed {
     let threads = try view.threads(above: [parent], levels: Self.mostLevels.above)
     var ids = Array(sequence(first: parent) { threads.parents[$0] }.prefix(Self.mostLevels.above).reversed())
     if let top = threads.firstPost(of: parent), top != ids.first { ids.insert(top, at: 0) }
+    try loadBlocks(with: (ids + ids.compactMap { threads.parents[$0] }).map(\.author))
     return zip(ids, try visible(ids)).compactMap { id, shown in
       shown ?? viewer.placeholder(for: id, about: threads.parents[id], isOwnThread: post.isInOwnThread)
     }

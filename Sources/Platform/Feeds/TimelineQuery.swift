@@ -18,7 +18,8 @@ extension FeedReader {
     throws(DatabaseError) -> TimelinePage
   {
     try read(as: viewer) { feed throws(DatabaseError) in
-      try feed.page(of: feed.viewer.hides(user) ? [] : [user], limit: limit, before: before)
+      try feed.loadBlocks(with: [user])
+      return try feed.page(of: feed.viewer.hides(user) ? [] : [user], limit: limit, before: before)
     }
   }
 }
@@ -30,9 +31,11 @@ extension Feed {
   /// `user` is the viewer, who was read with `maximumFollowed` follows.
   func followed(by user: UserID) throws(DatabaseError) -> [UserID] {
     var all = follows
-    if all.count == Self.maximumFollowed, !viewer.estranged.isEmpty {
-      all = try view.bonds(of: [user], .follow, limit: Self.maximumFollowed + viewer.estranged.count)
+    let mostHidden = viewer.isPartial ? Self.maximumFollowed : viewer.estranged.count
+    if all.count == Self.maximumFollowed, mostHidden > 0 {
+      all = try view.bonds(of: [user], .follow, limit: Self.maximumFollowed + mostHidden)
     }
+    try loadBlocks(with: all.map(\.recipient))
     return all.filter { viewer.heeds($0) && !viewer.relations.isRemoved($0) }.prefix(Self.maximumFollowed).map(
       \.recipient)
   }
@@ -67,6 +70,7 @@ extension Feed {
     let shares = try view.shares(of: posts.map(\.post), by: people, from: start)
     let around = try relations(for: shares)
     let hidden = try closed(among: shares.map(\.user))
-    return Set(written.map(\.post)).union(shares.filter { around.counts($0) && !hidden.contains($0.user) }.compactMap(\.post))
+    return Set(written.map(\.post)).union(
+      shares.filter { around.counts($0) && !hidden.contains($0.user) }.compactMap(\.post))
   }
 }

@@ -160,6 +160,12 @@ public struct Relations: Sendable, Equatable {
     addEnd(of: bond, at: until)
   }
 
+  /// `newer` was read later from the same tables.
+  mutating func addBonds(of newer: Relations) {
+    bonds.merge(newer.bonds) { $1 }
+    formerBlocks.merge(newer.formerBlocks) { $1 }
+  }
+
   /// For stored ends. A stored bond that holds is newer than all of them.
   public mutating func addEnd(of bond: Bond, at stamp: Int64) {
     noteEnd(of: bond, at: stamp)

@@ -9,6 +9,8 @@ public struct Viewer: Sendable, Equatable {
   public private(set) var relations: Relations
   /// The only users of whom the relations can hide anything.
   public private(set) var estranged: Set<UserID> = []
+  /// The users whose blocks and mutes were loaded. All others are hidden. Nil if everybody's were loaded.
+  private var checkedUsers: Set<UserID>?
   /// For a page, the private accounts that were found to let the user read.
   var hosts: Set<UserID> = []
   /// Nil unless the user reads as a moderator.
@@ -21,6 +23,27 @@ public struct Viewer: Sendable, Equatable {
   public init(_ user: UserID? = nil, _ relations: Relations = Relations()) {
     self.user = user
     self.relations = relations
+    addEstranged(in: relations)
+  }
+
+  /// A viewer whose blocks and mutes are still to be loaded.
+  package init(partial user: UserID, _ relations: Relations) {
+    self.init(user, relations)
+    checkedUsers = [.nobody]
+  }
+
+  package var isPartial: Bool { checkedUsers != nil }
+
+  package func lacksBlocks(with other: UserID) -> Bool { checkedUsers?.contains(other) == false && other != user }
+
+  /// Adds the stored ones with these users, or with everybody for nil.
+  package mutating func learn(blocksAndMutes found: Relations, with users: Set<UserID>?) {
+    relations.addBonds(of: found)
+    addEstranged(in: found)
+    if let users { checkedUsers?.formUnion(users) } else { checkedUsers = nil }
+  }
+
+  private mutating func addEstranged(in relations: Relations) {
     guard let user else { return }
     for bond in relations.bonds.keys where bond.kind == .block || bond.kind == .mute {
       guard case .user(let target) = bond.target else { continue }

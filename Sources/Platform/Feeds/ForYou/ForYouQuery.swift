@@ -46,6 +46,7 @@ extension Feed {
       for place in popular.reactions[user] ?? [] { all[place].reactorNearness += value }
     }
     all += try candidates(by: nearness.nearest, besides: popular, until: time)
+    try loadBlocks(with: all.map(\.post.author))
     all.removeAll { nearness.unwanted.contains($0.post.author) || viewer.hides($0.post.author) }
     // In a large app, a friend's post needs a head start to stand beside the popular ones.
     let headStart = popular.candidates.prefix(10).map(\.support).min() ?? 0

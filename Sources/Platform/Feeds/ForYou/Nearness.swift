@@ -30,6 +30,7 @@ struct Nearness {
     func isWanted(_ user: UserID) -> Bool { !unwanted.contains(user) && !feed.viewer.hides(user) }
     self.unwanted = unwanted
 
+    try feed.loadBlocks(with: tastes)
     for user in followed where user != reader { values[user] = Self.ofFollowed }
     for (place, user) in tastes.filter(isWanted).enumerated() {
       values[user, default: 0] += Self.ofNewestTaste / (1 + Double(place) / 20)
@@ -40,6 +41,7 @@ struct Nearness {
     let closed = try feed.closed(among: friends)
     let follows = try feed.view.bonds(
       of: friends.filter { !closed.contains($0) }, .follow, limit: Self.followsOfAFriend)
+    try feed.loadBlocks(with: follows.map(\.recipient))
     var further: [UserID: Double] = [:]
     for user in follows.map(\.recipient) where values[user] == nil && isWanted(user) {
       further[user] = min(Self.ofFollowed, further[user, default: 0] + Self.ofSecondStep)

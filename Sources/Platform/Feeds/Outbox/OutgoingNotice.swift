@@ -121,6 +121,7 @@ extension Inbox {
   fileprivate func candidates(for causes: [Cause]) throws(DatabaseError) -> [Notice?] {
     var reactions: [(group: Group, told: InboxView.Told)] = []
     for case .reaction(let group, let told) in causes { reactions.append((group, told)) }
+    try feed.loadBlocks(with: reactions.map { $0.told.reaction.user })
     let follows = reactions.filter { $0.group.kind == .follow }.map { $0.told.reaction }
     var barred = BarredReactions(ids: try feed.view.withheld(from: reactions.map { $0.group.about }))
     var ties = Relations()

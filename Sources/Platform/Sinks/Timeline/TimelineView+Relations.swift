@@ -5,6 +5,7 @@ import Visibility
 /// Collects the rows of several look-ups in one `Relations`.
 final class RelationRows {
   var relations = Relations()
+  private(set) var bondRowCount = 0
 
   /// An ended block moves from one table to the other, so one statement must read both.
   private static func blocks(bonds: String, barriers: String) -> String {
@@ -24,6 +25,27 @@ final class RelationRows {
     WHERE user = ?1 AND target = ?2 AND kind = ?4
     """
 
+  /// Like `blocks`, with at most `?2` rows of each table.
+  private static func firstBlocks(bonds: String, barriers: String) -> String {
+    """
+    SELECT * FROM (SELECT user, kind, target, stamp, -1 AS until FROM \(bonds) LIMIT ?2) b
+    UNION ALL SELECT * FROM (SELECT user, \(bond: .block) AS bond_kind, target, since, until
+      FROM \(barriers) AND kind = \(barrier: .block) LIMIT ?2) f
+    """
+  }
+
+  private static let firstOfTarget = firstBlocks(
+    bonds: "bond INDEXED BY bond_blocker WHERE target = ?1 AND kind = \(bond: .block)",
+    barriers: "barrier WHERE target = ?1")
+  private static let firstOfUser = firstBlocks(
+    bonds: "bond WHERE user = ?1 AND kind IN (\(bond: .mute), \(bond: .block))", barriers: "barrier WHERE user = ?1")
+  private static let ofSettings = """
+    SELECT user, kind, target, stamp, -1 FROM bond WHERE user = ?1 AND kind IN (\(bond: .lock), \(bond: .threadMute))
+    """
+  private static let ofMute = """
+    SELECT user, kind, target, stamp, -1 FROM bond WHERE user = ?1 AND kind = \(bond: .mute) AND target = ?2
+    """
+
   private static let lastingHides =
     " UNION ALL SELECT user, \(bond: .hide), target, since, -1 FROM barrier WHERE user = ?1 AND kind = \(barrier: .hide)"
   private static let ofHide = """
@@ -37,6 +59,7 @@ final class RelationRows {
   }
 
   private func add(_ row: any ResultRow) {
+    bondRowCount += 1
     guard let kind = Bond.Kind(rawValue: row.integer(1)) else { return }
     let bond = Bond(row.user(0), kind, Self.target(of: kind, row, column: 2))
     if row.integer(4) < 0 {
@@ -56,6 +79,20 @@ final class RelationRows {
     return [
       LookUp(own, keys, isOwn: true) { self.add($1) }, LookUp(Self.ofTarget, keys, isOwn: false) { self.add($1) },
     ]
+  }
+
+  /// The user's mutes, and the blocks by and of the user. They are complete if `bondRowCount` stays below the limit.
+  func blocksAndMutes(of user: UserID, limit: Int) -> [LookUp] {
+    [
+      LookUp(Self.firstOfUser, [[user, limit]], isOwn: true) { self.add($1) },
+      LookUp(Self.firstOfTarget, [[user, limit]], isOwn: false) { self.add($1) },
+    ]
+  }
+
+  func lockAndThreadMutes(of user: UserID) -> LookUp { LookUp(Self.ofSettings, [[user]], isOwn: true) { self.add($1) } }
+
+  func mutes(by user: UserID, of others: Set<UserID>) -> LookUp {
+    LookUp(Self.ofMute, others.map { [user, $0] }, isOwn: true) { self.add($1) }
   }
 
   func blocks(_ bonds: Set<Bond>) -> LookUp {
@@ -128,10 +165,13 @@ final class RelationRows {
 }
 
 extension TimelineView {
-  /// With at most so many of the user's follows, in the order of their targets.
-  package func viewer(_ user: UserID?, follows limit: Int = 0) throws(DatabaseError) -> (
-    viewer: Viewer, follows: [Reaction]
-  ) {
+  package static let preloadedBlocks = 100
+
+  /// With at most so many of the user's follows, in the order of their targets. A viewer whose blocks and mutes reach
+  /// `blockLimit` is partial.
+  package func viewer(_ user: UserID?, follows limit: Int = 0, blockLimit: Int = preloadedBlocks)
+    throws(DatabaseError) -> (viewer: Viewer, follows: [Reaction])
+  {
     guard let user else { return (Viewer(), []) }
     let found = RelationRows()
     var follows: [Reaction] = []
@@ -140,8 +180,26 @@ extension TimelineView {
       follows.append(Reaction(user, to: .user($1.user(0)), at: $1.integer(1)))
     }
     let answers = limit > 0 ? [found.acceptances(of: user)] : []
-    try rows.run(found.around([user], kinds: [.mute, .block, .lock, .threadMute]) + [followed] + answers)
-    return (Viewer(user, found.relations), follows.filter { !found.relations.isRemoved($0) })
+    let blocks = RelationRows()
+    let own = [found.lockAndThreadMutes(of: user), followed]
+    try rows.run(blocks.blocksAndMutes(of: user, limit: blockLimit) + own + answers)
+    var viewer = Viewer(partial: user, found.relations)
+    if blocks.bondRowCount < blockLimit { viewer.learn(blocksAndMutes: blocks.relations, with: nil) }
+    return (viewer, follows.filter { !found.relations.isRemoved($0) })
+  }
+
+  /// A user's mutes, and the blocks in both directions. Nil if they are too many.
+  package func blocksAndMutes(of user: UserID, ifFewerThan limit: Int) throws(DatabaseError) -> Relations? {
+    let found = RelationRows()
+    try rows.run(found.blocksAndMutes(of: user, limit: limit))
+    return found.bondRowCount < limit ? found.relations : nil
+  }
+
+  package func blocksAndMutes(of user: UserID, with others: Set<UserID>) throws(DatabaseError) -> Relations {
+    let found = RelationRows()
+    let blocks = Set(others.flatMap { Reaction(user, to: .user($0), at: 0).blocks })
+    try rows.run([found.blocks(blocks), found.mutes(by: user, of: others)])
+    return found.relations
   }
 
   /// With all follows and ended bonds, so that later events can keep it up to date.

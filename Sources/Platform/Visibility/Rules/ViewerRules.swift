@@ -11,6 +11,7 @@ extension Viewer {
   }
 
   public func hides(_ other: UserID) -> Bool {
+    if lacksBlocks(with: other) { return sight == nil }
     guard let user, estranged.contains(other), sight == nil else { return false }
     return relations.isBlocked(between: user, other) || hasMuted(other)
   }
@@ -91,6 +92,7 @@ extension Viewer {
   /// Whether a reaction by or to the viewer has its effect: a follow brings posts, and all others notify.
   public func heeds(_ reaction: Reaction) -> Bool {
     let other = reaction.user == user ? reaction.recipient : reaction.user
+    if lacksBlocks(with: other) { return false }
     return !estranged.contains(other) || !hides(other) && relations.counts(reaction)
   }
 
@@ -109,7 +111,7 @@ extension Viewer {
     if sight != nil { return .whole }
     var isWithheld = isSuspended && other != user
     if flaw("a suspended user has a profile") { isWithheld = false }
-    if isWithheld { return .nothing }
+    if isWithheld || lacksBlocks(with: other) { return .nothing }
     guard let user, relations.holds(other, .block, user) else { return .whole }
     guard relations.holds(user, .block, other) else { return .nothing }
     if flaw("blocking back reveals a profile") { return .whole }

@@ -162,6 +162,8 @@ final class AnswerHistory {
   {
     let expected = results.applied.asked(by: viewer?.description)
     let check = PageCheck(feeds: results.reader.feeds, expected: expected, viewer: viewer, limit: pick([2, 5, 50]))
+    // These pages load their blocks like a celebrity's.
+    if check.limit == 5 { check.feeds.preloadedBlocks = 0 }
     let user = subject?.user ?? pick(Neighbours.users)
     let threads = subject.map { [$0.post] } ?? (0..<3).map { _ in pick(people.posts) }
     try check.run(about: user, threads: threads, isCurrent: isCurrent)
