@@ -18,6 +18,8 @@ from support.waiting import until
 from ..engines import running
 
 TOPICS = ("user-actions", "content-interactions", "system-events")
+# `erase` requires this of `user-actions`.
+KEPT_FOREVER = {"retention.ms": "-1", "retention.bytes": "-1"}
 # For each consumer, a cheap read whose `behind_ms` says whether it has caught up.
 PROBES = {
     "timeline": "users/idle/timeline",
@@ -39,8 +41,8 @@ class Deployment:
             settings = "-F -c shared_buffers=1GB -c max_wal_size=4GB"
             self.database = stack.enter_context(contextlib.closing(Postgres(free_port(), settings=settings)))
             self.words += ["--database", address(self.database.port)]
-        for topic in TOPICS[:2]:
-            self.cluster.create_topic(topic, options.partitions)
+        self.cluster.create_topic(TOPICS[0], options.partitions, configs=KEPT_FOREVER)
+        self.cluster.create_topic(TOPICS[1], options.partitions)
 
         def start(*words: object) -> int:
             return stack.enter_context(background(PLATFORM, *words, *self.words, "--create-topics")).pid
