@@ -79,12 +79,31 @@ extension ExpectedAnswers {
   public var sanctionNotices: [String] {
     let decisions = lasting.filter { $0.moderator != nil && $0.user == viewer && $0.type != "dismiss" }
     func reversesNothing(_ event: CheckedEvent) -> Bool {
-      guard let reversed = ["unsuspend": "suspend", "restore": "take_down"][event.type] else { return false }
-      let sanctions = decisions.filter { $0.type == reversed && $0.about == event.about }
-      return !sanctions.contains { $0.arrival <= event.arrival || $0.time <= event.time }
+      guard Self.isReversal(event) else { return false }
+      let history = decisions.filter { $0.about == event.about }.sorted { ($0.arrival, $0.id) < ($1.arrival, $1.id) }
+      let earlier = Array(history.prefix { $0.id != event.id })
+      if !Self.unreversed(in: earlier).isEmpty, Self.unreversed(in: earlier + [event]).isEmpty { return false }
+      guard let newest = Self.unreversed(in: history).map(\.time).max() else { return true }
+      let manual = history.filter { Self.isReversal($0) && !$0.isByImport && !$0.isByGateway }
+      return manual.first { $0.time >= newest }?.id != event.id
     }
     return decisions.filter { !$0.isByImport && !reversesNothing($0) }.map {
       "\($0.type)|\($0.about.suffix(32))|\(Self.terms(of: $0))"
+    }
+  }
+
+  private static func isReversal(_ event: CheckedEvent) -> Bool { ["unsuspend", "restore"].contains(event.type) }
+
+  /// The sanctions of one target that no later decision has replaced or reversed.
+  private static func unreversed(in history: [CheckedEvent]) -> [CheckedEvent] {
+    func ends(_ later: CheckedEvent, _ sanction: CheckedEvent) -> Bool {
+      let hasSameSource = !later.about.isEmpty || later.isByImport == sanction.isByImport
+      guard isReversal(later), !later.isByImport else { return hasSameSource }
+      let until: Int64 = sanction.terms.until ?? .max
+      return !later.isByGateway || hasSameSource && until <= max(later.arrival, later.time)
+    }
+    return history.enumerated().compactMap { index, event in
+      isReversal(event) || history.dropFirst(index + 1).contains { ends($0, event) } ? nil : event
     }
   }
 

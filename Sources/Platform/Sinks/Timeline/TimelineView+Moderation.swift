@@ -124,19 +124,38 @@ extension TimelineView {
     return closings
   }
 
-  /// Omits each `restore` and `unsuspend` whose target had never been sanctioned.
+  /// Omits each `restore` and `unsuspend` that changed nothing: its target had no sanction, or kept one.
   package func withoutNoOpReversals(_ decisions: [Decision]) throws(DatabaseError) -> [Decision] {
     let targets: Set<Bond.Target> = Set(decisions.filter { $0.ruling.kind == .lift }.map(\.ruling.target))
     if targets.isEmpty { return decisions }
-    let sanctions = try allDecisions(about: targets).filter { $0.ruling.kind == .impose }
-    return decisions.filter { decision in
-      guard decision.ruling.kind == .lift else { return true }
-      return sanctions.contains { sanction in
-        // Either clock may have been wrong.
-        let isEarlier = sanction.arrival <= decision.arrival || sanction.id.milliseconds <= decision.id.milliseconds
-        return isEarlier && sanction.ruling.target == decision.ruling.target
+    let histories = Dictionary(grouping: try withTerms(allDecisions(about: targets)), by: \.ruling.target)
+    let effective: Set<EventID> = Set(histories.values.flatMap(Self.effectiveReversals))
+    return decisions.filter { $0.ruling.kind != .lift || effective.contains($0.id) }
+  }
+
+  /// Replays the decisions about one target.
+  private static func effectiveReversals(in decisions: [Decision]) -> [EventID] {
+    let history = decisions.sorted { ($0.arrival, $0.id) < ($1.arrival, $1.id) }
+    var imposed: [Sanction: Decision] = [:]
+    var effective: [EventID] = []
+    for decision in history {
+      let ruling = decision.ruling
+      let wasSanctioned = !imposed.isEmpty
+      for sanction in ruling.sanctions {
+        let isDue = (imposed[sanction]?.ruling.until ?? .max) <= max(decision.arrival, decision.id.milliseconds)
+        if ruling.kind == .impose {
+          imposed[sanction] = decision
+        } else if ruling.moderator != Ruling.timekeeper || isDue {
+          imposed[sanction] = nil
+        }
       }
+      if wasSanctioned, imposed.isEmpty { effective.append(decision.id) }
     }
+    // If a gateway's clock was behind, a reversal seems to have arrived before its sanction.
+    guard let newest = imposed.values.max()?.id.milliseconds else { return effective }
+    let misplaced = history.first { $0.ruling.kind == .lift && !$0.ruling.isAutomatic && $0.id.milliseconds >= newest }
+    if let misplaced { effective.append(misplaced.id) }
+    return effective
   }
 
   private func allDecisions(about targets: Set<Bond.Target>) throws(DatabaseError) -> [Decision] {
