@@ -88,7 +88,7 @@ export async function drain() {
 async function sendAll() {
   for (let event; (event = next()); ) {
     try {
-      if (!isOld(event)) succeed(event, await ask("events", event.type === "post" ? { ...event, repliers: undefined } : event));
+      if (!isOld(event)) succeed(event, await submit(event));
       else if (MAKES_POST.has(event.type) && (await isThere(event))) succeed(event, { id: event.id });
       else if (hasExpired(event)) refuse(event, new Problem(409, { message: `An action (${event.type}) could not be sent for a week. Repeat it if you still want it.` }));
       // It is not in the log, or it creates no post and can be repeated without harm.
@@ -96,7 +96,7 @@ async function sendAll() {
     } catch (problem) {
       if (problem.code === "superseded") {
         // A click of just now has lost to a slow clock. An older action has lost to the user's later one on another device.
-        const mayRepeat = now() - timeOf(event.id) < 10_000 && event.id !== repeated;
+        const mayRepeat = isFresh(event) && event.id !== repeated;
         adjustClock(problem.time);
         if (mayRepeat) change(event.id, { id: (repeated = eventID()) });
         else refuse(event, problem);
@@ -113,6 +113,16 @@ async function sendAll() {
   }
 }
 
+/** @param {{id: string, type: string}} event */
+async function submit(event) {
+  const kept = await ask("events", event.type === "post" ? { ...event, repliers: undefined } : event);
+  if (!kept.superseded_fields) return kept;
+  // This device's clock is slow. An event without an id gets the gateway's time.
+  if (isFresh(event)) return ask("events", { ...event, id: undefined });
+  throw new Problem(409, { message: `Not saved, because you changed it later on another device: ${kept.superseded_fields.join(", ")}.` });
+}
+
+const isFresh = (/** @type {{id: string}} */ { id }) => now() - timeOf(id) < 10_000;
 const isOld = ({ id }) => now() - timeOf(id) > OLDEST;
 // The key has the browser's time, so a wrong clock does not expire a new event.
 const hasExpired = ({ id, type }) => !NEVER_EXPIRES.has(type) && Date.now() - parseInt(keyOf(id)?.slice(PREFIX.length)) > OLDEST;
