@@ -215,7 +215,8 @@ final class Answers {
 
   private func response(_ answer: Answer, behind: Int64?) -> HTTPResponse {
     if var refusal = answer.refusal {
-      if refusal.status == 404 { refusal.behindMilliseconds = behind }
+      refusal.mayBeStale = refusal.status == 404
+      refusal.behindMilliseconds = behind
       return refusal.response
     }
     var json = JSONWriter(reserving: answer.members.count + 40)

@@ -19,7 +19,9 @@ struct Refusal: Error, Equatable {
   /// The gateway's time in Unix milliseconds, so that a client can correct its own clock.
   var time: Int64?
   var retryAfterSeconds: Int?
-  /// How old the results are. Only for reads.
+  /// Whether it is based on results that may lag. It then has `behind_ms`.
+  var mayBeStale = false
+  /// How old the results are. Nil if that is unknown.
   var behindMilliseconds: Int64?
 
   init(_ status: Int, _ code: String, _ message: String, field: String? = nil) {
@@ -112,7 +114,7 @@ struct Refusal: Error, Equatable {
     }
     if let user { json.member("user_id", user) }
     if let time { json.member("time", time) }
-    if let behindMilliseconds { json.member("behind_ms", behindMilliseconds) }
+    if mayBeStale { json.member("behind_ms", behindMilliseconds) }
     json.close("}")
     json.close("}")
   }

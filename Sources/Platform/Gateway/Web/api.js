@@ -8,7 +8,7 @@ export class Problem extends Error {
     this.code = error.code;
     this.time = error.time;
     this.user = error.user_id;
-    this.behind = error.behind_ms;
+    this.behind = error.behind_ms ?? undefined;
     this.wait = wait;
   }
 }
