@@ -187,8 +187,9 @@ struct PostgresSearch: SearchTables {
       """
     var found = try connection.run(sql, before.time.parameter).all { (number: $0.integer(0), newest: $0.integer(1)) }
     guard found.count(where: { $0.newest < before.time }) > maximumSlices else { return (found, nil) }
-    let unread = found.removeLast()
-    return (found, SearchPosition(time: unread.newest, offset: .max, partition: 0))
+    let unread = SearchPosition(time: found.removeLast().newest, offset: .max, partition: 0)
+    let limit = SearchPosition(time: found[found.count - maximumSlices / 8].newest, offset: 0, partition: 0)
+    return (found, unread.roundedUp(atMost: limit))
   }
 
   /// The smallest UUID of a millisecond, as a parameter.
