@@ -6,7 +6,7 @@ import Social
 struct ClusterLink: Sendable {
   enum State: Sendable {
     case missing(String)
-    case found(PartitionCounts, Producer, next: GatewayProducer.Source)
+    case found(PartitionCounts, [Producer], next: GatewayProducer.Source)
     case delivered([DeliveryReport])
     case read([LogTail.Event])
     case asked(LogEnds.Event)
@@ -28,8 +28,8 @@ struct ClusterLink: Sendable {
 
   /// Runs until its task is cancelled.
   func run(_ tell: @escaping @Sendable (State) -> Void) async {
-    guard let (counts, producer) = await find(tell) else { return }
-    tell(.found(counts, producer, next: { () throws(ClientError) in try makeProducer(counts) { tell(.delivered($0)) } }))
+    guard let (counts, producers) = await find(tell) else { return }
+    tell(.found(counts, producers, next: { () throws(ClientError) in try makeProducers(counts) { tell(.delivered($0)) } }))
     guard readsLog else { return await watchEnds(counts, tell) }
     do throws(ClientError) {
       let tail = try LogTail(bootstrapServers: bootstrapServers, reader, PartitionNumbers(counts)) { tell(.read($0)) }
@@ -60,7 +60,7 @@ struct ClusterLink: Sendable {
     }
   }
 
-  private func find(_ tell: @escaping @Sendable (State) -> Void) async -> (PartitionCounts, Producer)? {
+  private func find(_ tell: @escaping @Sendable (State) -> Void) async -> (PartitionCounts, [Producer])? {
     var told = ""
     while !Task.isCancelled {
       do {
@@ -69,9 +69,9 @@ struct ClusterLink: Sendable {
           failed(.results(error))
           return nil
         }
-        let producer = try makeProducer(counts) { tell(.delivered($0)) }
+        let producers = try makeProducers(counts) { tell(.delivered($0)) }
         if !told.isEmpty { say("found the platform's topics") }
-        return (counts, producer)
+        return (counts, producers)
       } catch {
         let trouble = "\(error)"
         tell(.missing(trouble))
@@ -81,6 +81,14 @@ struct ClusterLink: Sendable {
       try? await Task.sleep(for: .seconds(1))
     }
     return nil
+  }
+
+  private func makeProducers(
+    _ counts: PartitionCounts, _ reports: @escaping @Sendable ([DeliveryReport]) -> Void
+  ) throws(ClientError) -> [Producer] {
+    var producers: [Producer] = []
+    for _ in 0..<ProducerShards.count(for: counts) { producers.append(try makeProducer(counts, reports)) }
+    return producers
   }
 
   private func makeProducer(_ counts: PartitionCounts, _ reports: @escaping @Sendable ([DeliveryReport]) -> Void) throws(ClientError) -> Producer {

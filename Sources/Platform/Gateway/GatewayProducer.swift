@@ -1,25 +1,26 @@
 import KafkaClient
 
-/// The gateway's producer, which is replaced after a permanent error. It runs on the loop's thread.
+/// The gateway's producers, one for each of the `ProducerShards`. A permanent error in one replaces them all. It runs
+/// on the loop's thread.
 ///
 /// Such an error needs no fault of the brokers: before version 2.3, librdkafka can lose track of its sequence numbers
 /// when the connection to a former leader breaks.
 final class GatewayProducer {
-  /// Creates a producer whose reports go to the loop.
-  typealias Source = @Sendable () throws(ClientError) -> Producer
+  /// Creates producers whose reports go to the loop.
+  typealias Source = @Sendable () throws(ClientError) -> [Producer]
 
-  private var producer: Producer
+  private var producers: [Producer]
   private let source: Source
   private var unreported = 0
-  /// If this producer never stored a record, the next one would fail in the same way.
+  /// If these producers never stored a record, the next ones would fail in the same way.
   private var hasWorked = false
   private var finalError: ClientError?
 
   /// Whether records fail because of a permanent error, and can be sent again after `replace`.
   var awaitsReplacement: Bool { finalError != nil && hasWorked }
 
-  init(_ producer: Producer, source: @escaping Source) {
-    self.producer = producer
+  init(_ producers: [Producer], source: @escaping Source) {
+    self.producers = producers
     self.source = source
   }
 
@@ -28,6 +29,9 @@ final class GatewayProducer {
     _ value: UnsafeRawBufferPointer, key: [UInt8], topic: Int, partition: Int32,
     headers: [(name: String, value: [UInt8])], timestamp: Int64, number: Int
   ) throws(ClientError) -> Bool {
+    // The other producers must drain, too.
+    if let finalError { throw finalError }
+    let producer = producers[ProducerShards.shard(of: partition, among: producers.count)]
     do {
       let isQueued = try producer.send(
         value, key: key, topic: topic, partition: partition, headers: headers, timestamp: timestamp, number: number)
@@ -43,15 +47,15 @@ final class GatewayProducer {
   func take(_ reports: [DeliveryReport]) {
     unreported -= reports.count
     hasWorked = hasWorked || reports.contains { $0.error == 0 }
-    if reports.contains(where: { $0.error != 0 }) { finalError = producer.finalError }
+    if reports.contains(where: { $0.error != 0 }) { finalError = producers.compactMap(\.finalError).first }
   }
 
-  /// Replaces a producer that has a permanent error, and returns that error. It waits for the last report, so that no
+  /// Replaces the producers after a permanent error, and returns that error. It waits for the last report, so that no
   /// new record overtakes an old one. Throws if the gateway can no longer write.
   func replace() throws(ClientError) -> ClientError? {
     guard let error = finalError, unreported == 0 else { return nil }
     guard hasWorked else { throw error }
-    producer = try source()
+    producers = try source()
     finalError = nil
     hasWorked = false
     return error
