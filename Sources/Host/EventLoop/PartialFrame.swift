@@ -11,6 +11,9 @@ struct PartialFrame {
   private var filled = 0
   /// The largest buffer that a complete frame has needed, up to the pool's largest size.
   private var provenBytes = 0
+  /// The size of the frame that was just completed, until `sharedSpace` is called.
+  private var lastFrameBytes = 0
+  private static let headBytes = 16 << 10
 
   init(_ pool: BufferPool) { self.pool = pool }
 
@@ -48,12 +51,20 @@ struct PartialFrame {
     }
   }
 
+  /// The part of the loop's buffer to read the next frames into. After a frame that did not fit there, the next one
+  /// probably does not either. Then only its head is read, so that `begin` copies little.
+  mutating func sharedSpace(in slab: UnsafeMutableRawBufferPointer) -> UnsafeMutableRawBufferPointer {
+    defer { lastFrameBytes = 0 }
+    return lastFrameBytes > slab.count ? UnsafeMutableRawBufferPointer(rebasing: slab.prefix(Self.headBytes)) : slab
+  }
+
   mutating func received(_ count: Int) { filled += count }
 
   /// The frame, if it is complete. Return its memory with `reuse`.
   mutating func takeFrame() -> Whole? {
     guard let size = frameSize, filled >= size + 4 else { return nil }
     let whole = Whole(buffer: buffer, count: size)
+    lastFrameBytes = size
     provenBytes = max(provenBytes, min(buffer.count, BufferPool.largest))
     pool.incoming -= buffer.count
     buffer = UnsafeMutableRawBufferPointer(start: nil, count: 0)

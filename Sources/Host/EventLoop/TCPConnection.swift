@@ -110,7 +110,7 @@ public final class TCPConnection: Handle<uv_tcp_t>, Connection {
   /// Where to read the next bytes into.
   private func spaceForInput() -> UnsafeMutableRawBufferPointer {
     loop.noteInput()
-    let space = secure == nil ? partial.space ?? loop.slab : loop.secureMemory.input
+    let space = secure == nil ? partial.space ?? partial.sharedSpace(in: loop.slab) : loop.secureMemory.input
     let isNext = hasWaited
     hasWaited = false
     guard isShared, loop.largeFrames.limitsReading else { return space }
@@ -335,7 +335,7 @@ public final class TCPConnection: Handle<uv_tcp_t>, Connection {
     while !isClosed {
       // Bytes that were decrypted earlier must be passed on first.
       let mustWait = partial.isWhole || !held.isEmpty
-      let space = mustWait ? loop.slab : partial.space ?? loop.slab
+      let space = mustWait ? loop.slab : partial.space ?? partial.sharedSpace(in: loop.slab)
       let (count, failure) = secure.read(&input, into: space)
       if mustWait {
         held += space[..<count]
