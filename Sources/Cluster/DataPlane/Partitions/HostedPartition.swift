@@ -269,6 +269,7 @@ package final class HostedPartition {
     performEffects()
     switch decision {
     case .read(let from, let upTo, _, _):
+      if sync.needsRound { parts.flusher.replicated(self, upTo: from) }
       if from < log.localStartOffset { return .error(.offsetMovedToTieredStorage) }
       if log.damaged.isEmpty { return .read(from: from, upTo: upTo) }
       if brokerEpoch == data.cluster.image.broker(id)?.epoch { noteFollower(id, at: from) }

@@ -70,6 +70,11 @@ final class LogFlusher {
     if log.isDueForWriteOut, !isWritingOut { writeOut(log) }
   }
 
+  /// A follower has acknowledged the records below `end`. If it is ahead of the leader's fsync, that must not linger.
+  func replicated(_ partition: HostedPartition, upTo end: Offset) {
+    if end > partition.log.durableEnd { journal?.stopLingering() }
+  }
+
   private func writeOut(_ log: PartitionLog) {
     isWritingOut = true
     let part = log.beginWriteOut()

@@ -161,8 +161,13 @@ package final class Journal: LogJournal {
   /// A leader's own fsync is needed only when its followers have answered. A round of its own would cost CPU time,
   /// and make this node's followers wait. So under load, it goes with their next round.
   package func followerWaits() {
-    isDue = true
     busyUntil = loop.wokenAt + Self.busyGap
+    stopLingering()
+  }
+
+  /// Commits the next round as soon as the writer is free.
+  package func stopLingering() {
+    isDue = true
     scheduleCommit()
   }
 
@@ -192,10 +197,7 @@ package final class Journal: LogJournal {
 
   private func lingerForFollower() {
     guard timedWork == nil else { return }
-    after(Self.linger) {
-      self.isDue = true
-      self.scheduleCommit()
-    }
+    after(Self.linger) { self.stopLingering() }
   }
 
   private func after(_ span: TimeSpan, _ work: @escaping () -> Void) {
