@@ -18,6 +18,17 @@ import Testing
 
   @Test func withoutWritersThereIsNoRest() { #expect(rest(write: nil) == 0) }
 
+  @Test func portionsAreSmallOnlyBesideWriters() {
+    var pace = ReadPace()
+    let start = Instant.zero + .seconds(1)
+    let later = start + .seconds(1)
+    pace.notePortion(1, took: .zero, written: 10, at: start)
+    #expect(pace.portion(written: 10, at: start) == 500_000)
+    pace.notePortion(1, took: .zero, written: 10, at: later)
+    #expect(pace.portion(written: 10, at: later) == 2_000_000)
+    #expect(pace.portion(written: 11, at: later) == 500_001)
+  }
+
   @Test func writersThatAreNotDelayedOnlyKeepTheirShareOfTheLoop() { #expect(rest(write: 1000) == 300) }
 
   @Test func restsGrowWithTheDelayAndThePortion() {

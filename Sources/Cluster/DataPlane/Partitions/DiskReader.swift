@@ -95,7 +95,8 @@ final class DiskReader {
       let check: PieceCheck? = if case .waiting(_, let check) = pieces[piece] { check } else { nil }
       loop.offload {
         spare?.unload()
-        return (piece.load(), check?.perform())
+        let isFromDisk = piece.load()
+        return (isFromDisk, check?.perform(wasCached: !isFromDisk))
       } then: { [weak self] isBorrowed, verified in
         guard let self else { return }
         self.running -= 1

@@ -23,10 +23,12 @@ struct ReadPace {
   /// How many old bytes the next response may take. Writers wait while the loop sends them. So a reader that comes back
   /// at once gets little each time, and one with a long round trip gets much: 200 bytes for each microsecond.
   /// A rest does not count, or each portion would make the next one larger. What was `written` meanwhile comes on top, so
-  /// that a reader gains on the fastest writers.
+  /// that a reader gains on the fastest writers. Without writers, larger responses save CPU time.
   func portion(written: Int, at now: Instant) -> Int {
     let waited = Int((now - max(lastPortion, restsUntil)).nanoseconds / 1000)
-    return min(min(max(2500, waited), 20_000) * 200 + written - lastWritten.bytes, 4_000_000)
+    let hasWriters = written != lastWritten.bytes || now < lastWritten.seenAt + .milliseconds(100)
+    let least = hasWriters ? 500_000 : 2_000_000
+    return min(max(least, min(waited, 20_000) * 200) + written - lastWritten.bytes, 4_000_000)
   }
 
   /// The loop `took` this long to send a portion. While records are `written`, their writers get most of its time.
