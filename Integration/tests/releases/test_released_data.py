@@ -48,7 +48,8 @@ def test_brokers_and_consumers_continue(recorded):
         for command, old in expected["commands"].items():
             # The platform may have added records of its own.
             limit = f" -n {old['records']}" if command.startswith("consume") and old["records"] else ""
-            assert contains(stored.output(build, command + limit), old), command
+            found = stored.output(build, command + limit)
+            assert contains(found, old), f"{command}: {found}"
         assert wrong_answers(build, expected) == {}
         sent = ask(build.gateway_port, "POST", "/v1/events", {"type": "post", "user_id": 1, "text": "Sun at last"}).json
         newest = [sent["post_id"], expected["answers"]["/v1/users/1/timeline"]["posts"][0]["post_id"]]

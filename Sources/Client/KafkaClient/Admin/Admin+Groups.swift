@@ -62,10 +62,17 @@ extension Admin {
     var result: [GroupListing] = []
     let members = try await broker.clusterState(ofTopics: [], timeout: timeout).brokers
     for (member, answer) in await broker.ask(members, ListGroupsRequest(), timeout: timeout) {
-      let response: ListGroupsResponse
+      var response: ListGroupsResponse
       do throws(BrokerError) { response = try answer.get() } catch {
         skipping(member.id, error)
         continue
+      }
+      if response.errorCode == ErrorCode.coordinatorLoadInProgress.rawValue {
+        response = try await awaitingCoordinators(for: Self.handoverTimeout(within: timeout)) { () throws(BrokerError) in
+          let retried = try await broker.connect(to: member.address).send(ListGroupsRequest(), timeout: timeout)
+          try BrokerError.check(retried.errorCode, nil)
+          return retried
+        }
       }
       try BrokerError.check(response.errorCode, nil)
       result += response.groups.map {
@@ -77,18 +84,17 @@ extension Admin {
 
   /// Members, committed offsets and lag of a group.
   public func group(_ name: String, timeout: Duration = .seconds(30)) async throws(BrokerError) -> GroupDescription {
+    try await awaitingCoordinators(for: Self.handoverTimeout(within: timeout)) { () throws(BrokerError) in
+      try await describeGroup(name, timeout: timeout)
+    }
+  }
+
+  private func describeGroup(_ name: String, timeout: Duration) async throws(BrokerError) -> GroupDescription {
     let (coordinator, address) = try await self.coordinator(of: name, timeout: timeout)
     let connection = try await broker.connect(to: address)
     var request = DescribeGroupsRequest()
     request.groups = [name]
-    var response = try await connection.send(request, timeout: timeout)
-    // A new coordinator must first learn of its partition, and read it.
-    let early = [ErrorCode.notCoordinator, .coordinatorLoadInProgress].map(\.rawValue)
-    let deadline = ContinuousClock.now + min(timeout / 2, .seconds(5))
-    while early.contains(response.groups.first?.errorCode ?? 0), ContinuousClock.now < deadline {
-      try? await Task.sleep(for: .milliseconds(50))
-      response = try await connection.send(request, timeout: timeout)
-    }
+    let response = try await connection.send(request, timeout: timeout)
     guard let group = response.groups.first else { throw .refused(code: .groupIdNotFound, message: name) }
     // Newer brokers report a group that has only committed offsets as not found (KIP-1043).
     if group.errorCode != ErrorCode.groupIdNotFound.rawValue {
@@ -121,7 +127,9 @@ extension Admin {
     request.groupIds = [name]
     let group = try await coordinator.send(request, timeout: timeout).groups.first
     guard let group, group.errorCode == 0 else {
-      if let group, group.errorCode == ErrorCode.topicAuthorizationFailed.rawValue {
+      if let group, let code = ErrorCode(failure: group.errorCode),
+        code == .topicAuthorizationFailed || code.isCoordinatorChange
+      {
         try BrokerError.check(group.errorCode, group.errorMessage)
       }
       let listed = try await coordinator.send(ListGroupsRequest(), timeout: timeout).groups
@@ -150,7 +158,7 @@ extension Admin {
     var request = FindCoordinatorRequest()
     (request.key, request.coordinatorKeys, request.keyType) = (key, [key], keyType)
     // A cluster's first such request creates the coordinators' topic, which takes a moment.
-    let deadline = ContinuousClock.now + min(timeout / 2, .seconds(5))
+    let deadline = ContinuousClock.now + Self.handoverTimeout(within: timeout)
     var response = try await broker.send(request, timeout: timeout)
     while response.coordinators.first?.errorCode ?? response.errorCode == ErrorCode.coordinatorNotAvailable.rawValue,
       ContinuousClock.now < deadline

@@ -19,12 +19,13 @@ extension Admin {
       }
       return topic
     }
-    // Version 10 has topic ids instead of names.
-    let connection = try await coordinatorConnection(of: group, timeout: timeout)
-    let response = try await connection.send(request, upTo: 9, timeout: timeout)
-    for topic in response.topics {
-      for partition in topic.partitions {
-        try BrokerError.check(partition.errorCode, "\(topic.name)-\(partition.partitionIndex)")
+    try await withCoordinator(of: group, timeout: timeout) { [request] connection throws(BrokerError) in
+      // Version 10 has topic ids instead of names.
+      let response = try await connection.send(request, upTo: 9, timeout: timeout)
+      for topic in response.topics {
+        for partition in topic.partitions {
+          try BrokerError.check(partition.errorCode, "\(topic.name)-\(partition.partitionIndex)")
+        }
       }
     }
   }
@@ -33,9 +34,10 @@ extension Admin {
   public func deleteGroup(_ group: String, timeout: Duration = .seconds(30)) async throws(BrokerError) {
     var request = DeleteGroupsRequest()
     request.groupsNames = [group]
-    let connection = try await coordinatorConnection(of: group, timeout: timeout)
-    let response = try await connection.send(request, timeout: timeout)
-    for result in response.results { try BrokerError.check(result.errorCode, result.groupId) }
+    try await withCoordinator(of: group, timeout: timeout) { [request] connection throws(BrokerError) in
+      let response = try await connection.send(request, timeout: timeout)
+      for result in response.results { try BrokerError.check(result.errorCode, result.groupId) }
+    }
   }
 
   /// Offsets from the partitions' leaders, which are asked at the same time. If all records are older than a given
@@ -43,11 +45,15 @@ extension Admin {
   public func offsets(
     of partitions: [TopicPartition], at spec: OffsetSpec, timeout: Duration = .seconds(30)
   ) async throws(BrokerError) -> [TopicPartition: Int64] {
-    let found = try await askLeaders(of: partitions, timeout: timeout) { leader, led async throws(BrokerError) in
+    let found = try await askCurrentLeaders(of: partitions, timeout: timeout) { leader, led async throws(BrokerError) in
       let found = try await leader.offsets(of: led, at: spec, timeout: timeout)
-      if !found.contains(where: { $0.error == nil && $0.offset == nil }) { return found }
-      let ends = (try? await leader.offsets(of: led, at: .latest, timeout: timeout)) ?? []
+      let pastEnd = found.filter { $0.error == nil && $0.offset == nil }
+      if pastEnd.isEmpty { return found }
+      let rest: Led = Dictionary(grouping: pastEnd, by: \.topic).map { ($0.key, $0.value.map(\.partition)) }
+      let ends = (try? await leader.offsets(of: rest, at: .latest, timeout: timeout)) ?? []
       return ends + found
+    } status: { (row: ListedOffset) in
+      (TopicPartition(row.topic, PartitionID(row.partition)), row.error)
     }.rows
     var result: [TopicPartition: Int64] = [:]
     for row in found where row.error == nil {
@@ -56,9 +62,13 @@ extension Admin {
     return result
   }
 
-  private func coordinatorConnection(of group: String, timeout: Duration) async throws(BrokerError) -> BrokerConnection
-  {
-    try await broker.connect(to: try await coordinator(of: group, timeout: timeout).address)
+  private func withCoordinator(
+    of group: String, timeout: Duration, _ work: (BrokerConnection) async throws(BrokerError) -> Void
+  ) async throws(BrokerError) {
+    try await awaitingCoordinators(for: Self.handoverTimeout(within: timeout)) { () throws(BrokerError) in
+      let address = try await coordinator(of: group, timeout: timeout).address
+      try await work(broker.connect(to: address))
+    }
   }
 
   /// Groups rows by topic, as requests need them, with topics and partitions in order.

@@ -133,20 +133,23 @@ extension Admin {
   ) async throws(BrokerError) -> [OpenTransaction] {
     // A partition may have many thousand producers, so only ask those that are held.
     let held = try await heldPartitions(of: partitions, timeout: timeout)
-    let answers = try await askLeaders(of: held.rows, timeout: timeout) { leader, led async throws(BrokerError) in
-      try await leader.send(DescribeProducersRequest(of: led), timeout: timeout).topics
+    typealias Row = (place: TopicPartition, response: DescribeProducersResponse.PartitionResponse)
+    let answers = try await askCurrentLeaders(of: held.rows, timeout: timeout) {
+      leader, led async throws(BrokerError) -> [Row] in
+      try await leader.send(DescribeProducersRequest(of: led), timeout: timeout).topics.flatMap { topic in
+        topic.partitions.map { (TopicPartition(topic.name, PartitionID($0.partitionIndex)), $0) }
+      }
+    } status: {
+      ($0.place, ErrorCode(failure: $0.response.errorCode))
     }
     (held.failures + answers.failures).forEach(skipping)
     var open: [OpenTransaction] = []
-    for topic in answers.rows {
-      for row in topic.partitions {
-        let place = TopicPartition(topic.name, PartitionID(row.partitionIndex))
-        if let code = ErrorCode(failure: row.errorCode) { skipping(.refused(code: code, message: "\(place)")) }
-        open += row.activeProducers.filter { $0.currentTxnStartOffset >= 0 }.map {
-          OpenTransaction(
-            partition: place, producerID: $0.producerId, producerEpoch: Int16(clamping: $0.producerEpoch),
-            firstOffset: $0.currentTxnStartOffset, coordinatorEpoch: $0.coordinatorEpoch)
-        }
+    for (place, row) in answers.rows {
+      if let code = ErrorCode(failure: row.errorCode) { skipping(.refused(code: code, message: "\(place)")) }
+      open += row.activeProducers.filter { $0.currentTxnStartOffset >= 0 }.map {
+        OpenTransaction(
+          partition: place, producerID: $0.producerId, producerEpoch: Int16(clamping: $0.producerEpoch),
+          firstOffset: $0.currentTxnStartOffset, coordinatorEpoch: $0.coordinatorEpoch)
       }
     }
     return open.sorted { ($0.partition, $0.firstOffset) < ($1.partition, $1.firstOffset) }

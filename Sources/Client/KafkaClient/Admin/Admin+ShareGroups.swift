@@ -84,9 +84,7 @@ extension Admin {
       !absent.contains(group.errorCode)
     else { return nil }
     try BrokerError.check(group.errorCode, group.errorMessage)
-    let found = try await awaitingCoordinators(for: min(timeout / 2, .seconds(5))) { () throws(BrokerError) in
-      try await coordinator.sharePositions(of: [name], timeout: timeout)[name]?.get() ?? []
-    }
+    let found = try await coordinator.sharePositions(of: [name], timeout: timeout)[name]?.get() ?? []
     let ends = try await offsets(of: found.map(\.partition), at: .latest, timeout: timeout)
     let positions = found.compactMap { one in
       one.start.map {
@@ -129,22 +127,6 @@ extension Admin {
       try BrokerError.check(response.errorCode, response.errorMessage)
       for topic in response.responses {
         for row in topic.partitions { try BrokerError.check(row.errorCode, "\(topic.topicName)-\(row.partitionIndex)") }
-      }
-    }
-  }
-
-  /// A cluster's first share group creates the topic of the states, whose coordinators then need a moment.
-  private func awaitingCoordinators<Value>(
-    for timeout: Duration, _ work: () async throws(BrokerError) -> Value
-  ) async throws(BrokerError) -> Value {
-    let early: [ErrorCode] = [.coordinatorNotAvailable, .coordinatorLoadInProgress, .notCoordinator]
-    let deadline = ContinuousClock.now + timeout
-    while true {
-      do throws(BrokerError) { return try await work() } catch {
-        guard case .refused(let code, _) = error, early.contains(code), .now < deadline, !Task.isCancelled else {
-          throw error
-        }
-        try? await Task.sleep(for: .milliseconds(100))
       }
     }
   }
