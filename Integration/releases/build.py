@@ -87,21 +87,25 @@ class Build:
 
     @contextlib.contextmanager
     def background(self, *words: object, program: str = "streamsocial") -> Iterator[None]:
-        """Runs a command meanwhile, and ignores its output."""
+        """Runs a command meanwhile, and ignores its output. pytest shows its errors if the test fails."""
         line, nothing = [str(word) for word in (self.programs / program, *words)], subprocess.DEVNULL
-        with subprocess.Popen(line, stdin=nothing, stdout=nothing, stderr=nothing, **self.surroundings) as process:
+        with subprocess.Popen(line, stdin=nothing, stdout=nothing, **self.surroundings) as process:
             try:
                 yield
             finally:
                 process.kill()
 
     @contextlib.contextmanager
-    def gateway_alone(self) -> Iterator[None]:
+    def gateway_alone(self, waits: bool = True) -> Iterator[None]:
         """No broker and no consumer runs, so nothing can be rebuilt from the log."""
         words = ["gateway", "--data-dir", self.directory, "--port", self.gateway_port, "-b", self.servers]
         with self.background(*words, program="streamsocial-platform"):
-            wait_for(lambda: ask(self.gateway_port, "GET", "/health/readable").status == 200, "the gateway can read")
+            if waits:
+                self.wait_until_readable()
             yield
+
+    def wait_until_readable(self) -> None:
+        wait_for(lambda: ask(self.gateway_port, "GET", "/health/readable").status == 200, "the gateway can read")
 
     @contextlib.contextmanager
     def cluster(self, *options: object, platform: bool = True) -> Iterator[None]:

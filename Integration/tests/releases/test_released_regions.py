@@ -3,7 +3,9 @@
 import contextlib
 import json
 import socket
+import subprocess
 import tarfile
+from dataclasses import replace
 
 import pytest
 
@@ -12,7 +14,7 @@ from releases.stored import contains, wrong_answers
 from releases.two_regions import PROTOCOLS, Regions, begin, copied, ledger, read_as_member, running
 from support.cluster import Cluster
 from support.paths import RELEASE, ROOT
-from support.ports import free_port
+from support.ports import Ports, free_port
 from support.services.postgres import Postgres, address
 from support.waiting import until
 
@@ -67,12 +69,18 @@ def test_quorum_transactions_groups_and_mirror_continue(recorded):
         assert ledger(west) == list("123456")
 
 
-def test_the_database_answers_and_continues(recorded):
-    regions, expected = recorded
+@contextlib.contextmanager
+def restored(dump):
     with contextlib.closing(Postgres(free_port())) as database:
-        (database.folder / "dump.sql").write_bytes(regions.dump.read_bytes())
+        (database.folder / "dump.sql").write_bytes(dump.read_bytes())
         (database.folder / "dump.sql").chmod(0o644)
         database.run("psql", "-X", "-v", "ON_ERROR_STOP=1", "-f", "dump.sql", address(database.port))
+        yield database
+
+
+def test_the_database_answers_and_continues(recorded):
+    regions, expected = recorded
+    with restored(regions.dump) as database:
         # Two of its tables have no replica identity yet.
         database.sql("CREATE PUBLICATION everything FOR ALL TABLES")
         with regions.on(database).gateway_alone():
@@ -81,3 +89,26 @@ def test_the_database_answers_and_continues(recorded):
             until(lambda: stored.has_whole_log(platform), 120, "the results have the whole log", every=0.5)
             assert wrong_answers(platform, expected) == {}
             stored.import_more(platform)
+
+
+@pytest.mark.parametrize("recorded", [path for path in ARCHIVES if path.parent.name == "f8ff0084"], indirect=True)
+def test_sessions_that_wait_for_a_migration_do_not_repeat_it(recorded):
+    regions, expected = recorded
+    with restored(regions.dump) as database, contextlib.ExitStack() as stack:
+
+        def locks(condition):
+            return int(database.sql(f"SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND {condition}"))
+
+        psql = [database.programs / "psql", "-X", address(database.port)]
+        with subprocess.Popen(psql, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, bufsize=0) as holder:
+            holder.stdin.write(b"""SELECT pg_advisory_lock(hashtext('"streamsocial_platform"'));\n""")
+            until(lambda: locks("granted"), 60, "the test has the migration lock")
+            gateways = [replace(regions.on(database), port=stack.enter_context(Ports()).first) for _ in range(2)]
+            for gateway in gateways:
+                stack.enter_context(gateway.gateway_alone(waits=False))
+            until(lambda: locks("NOT granted") >= 2, 60, "two sessions wait for the lock")
+        for gateway in gateways:
+            gateway.wait_until_readable()
+            assert wrong_answers(gateway, expected) == {}
+        log = (database.folder / "server.log").read_text()
+        assert [line for line in log.splitlines() if "already exists" in line] == []

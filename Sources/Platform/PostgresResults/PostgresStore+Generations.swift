@@ -101,6 +101,9 @@ extension PostgresStore {
         try server.execute(
           "SET LOCAL lock_timeout = '8s'; SELECT pg_advisory_xact_lock(hashtext('\(catalog)')); SET LOCAL lock_timeout = '1s'"
         )
+        // PostgreSQL refreshes a session's catalog cache when it locks a table, but not after an advisory lock. Without
+        // this, `to_regclass` would miss the tables that the lock's previous holder has created.
+        try server.execute("SELECT FROM pg_catalog.pg_class LIMIT 0")
         return try body(server)
       }
     }

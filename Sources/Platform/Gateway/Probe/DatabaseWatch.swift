@@ -25,7 +25,10 @@ struct DatabaseWatch: Sendable {
     let hasReported = (try? store.report(part: PlatformMember.gateway, name: name)) != nil
     watch.members = hasReported ? (try? store.members()) ?? [] : []
     guard let generations = try? store.generations() else { return watch }
-    watch.hasTimeline = generations.contains { $0.sink == .timeline && $0.isReady } && store.hasCurrentServer()
+    // Reads fail until the tables of an earlier release are migrated, so one must have succeeded.
+    watch.hasTimeline =
+      generations.contains { $0.sink == .timeline && $0.isReady } && store.hasCurrentServer()
+      && (hasTimeline || (try? store.progress(of: .timeline, only: nil)) != nil)
     for generation in generations where generation.isReady || groups[generation.sink] == nil {
       watch.groups[generation.sink] = generation.group
     }
