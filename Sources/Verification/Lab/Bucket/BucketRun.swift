@@ -54,8 +54,11 @@ package struct BucketRun: Sendable {
         try await Task.sleep(for: .milliseconds(100))
       }
     }
+    // The restore must vouch for some events, however slow the machine is. One backup round uploads them, and the
+    // report that the restore reads may only list them after the next round.
+    try await awaitAcknowledgement(from: phase.producer)
+    try await awaitBackup()
     try await wait(tenths: 3, "writing")
-    // Otherwise a short run could end before the backup has any event.
     try await awaitBackup()
     if cluster.brokerIDs.count > 2, let victim = cluster.brokerIDs.first {
       try cluster.kill(victim)
@@ -86,6 +89,14 @@ package struct BucketRun: Sendable {
     (result.all, result.promised) = try await phase.check(
       deliveries, at: servers, options, acknowledgedBefore: promised)
     return result
+  }
+
+  private func awaitAcknowledgement(from producer: Producer) async throws {
+    let deadline = ContinuousClock.now + DemoRun.limit
+    while producer.acknowledgedCount == 0 {
+      guard .now < deadline else { throw LabError("no event was acknowledged in time; see the brokers' logs") }
+      try await Task.sleep(for: .milliseconds(100))
+    }
   }
 
   /// Ends the demo early, and with the brokers' reason, if the bucket cannot be used.
