@@ -98,6 +98,33 @@ def test_an_import_respects_locks_and_unlocks_by_the_owner(start_cluster, tmp_pa
     assert load("--dry-run", "--allow-publish", counted=["post"]) == (1,)
 
 
+def test_an_unlock_publishes_nothing_that_is_imported_later(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1, platform=True)
+
+    def rejected(*flags, **rows):
+        for name, text in rows.items():
+            with (tmp_path / f"{name}.csv").open("a") as file:
+                file.write(text)
+        words = ["import", *tmp_path.glob("*.csv"), *flags, "--data-dir", cluster.directory, "-o", "json"]
+        report = json.loads(cluster.command(*words, expected=range(2)).stdout)
+        assert not report["questions"]
+        return sorted((one["file"].rpartition("/")[2], one["line"]) for one in report["rejections"])
+
+    posts = POSTS + "10,1,diary,2021-03-05\n11,1,plans,2021-03-05\n12,2,news,2021-03-05\n13,2,more,2021-03-05\n"
+    shares = "user_id,post_id,created_at\n1,12,2021-03-06\n"
+    comments = "post_id,user_id,text,created_at\n10,2,old reply,2021-03-06\n"
+    assert rejected(users="id,is_private\n1,t\n2,f\n", posts=posts, shares=shares, comments=comments) == []
+    gateway = GatewayClient(cluster.ports.gateway)
+    gateway.post({"type": "unlock", "user_id": 1})
+    until(lambda: gateway.ask("GET", "/v1/posts/10")[2].get("comments"), 60, "the thread is public")
+
+    (tmp_path / "posts.csv").write_text(posts.replace("plans", "secret plans"))
+    new = rejected(shares="1,13,2021-03-07\n", comments="10,2,new reply,2021-03-07\n")
+    assert new == [("comments.csv", 3), ("posts.csv", 3), ("shares.csv", 3)]
+    assert rejected("--allow-publish") == []
+    until(lambda: gateway.get("/v1/posts/11")["post"]["text"] == "secret plans", 60, "the flag publishes the edit")
+
+
 def test_a_column_of_deletions_does_not_replace_one_of_privacy(start_cluster, tmp_path):
     cluster = start_cluster(brokers=1, platform=True)
 

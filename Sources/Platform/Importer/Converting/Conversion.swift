@@ -108,6 +108,9 @@ final class Conversion {
         }
         try changedRows.match(post, row, in: file)
       }
+      if !file.columns.options.allowsPublishing, !ledger.privateUsers.isEmpty {
+        try requireSameAudience(draft.event(id, about: about), draft, row, in: file)
+      }
       guard let (event, value) = try accept(draft, row, id: id, about: about) else { return }
       if event.writing != nil { try edits.requireCurrent(event, from: file) }
       output.events.append((event, value))
@@ -160,17 +163,22 @@ final class Conversion {
     if let (id, kind) = draft.own, try ledger.isHidden(id, kind) {
       throw Mistake("id: another row with \(Mistake.quoted(id)) is hidden, here or in a newer file", isHidden: true)
     }
-    if !file.columns.options.allowsPublishing { try requireSameAudience(draft) }
     return draft
   }
 
-  /// An owner's `unlock` has published only the posts that were on the platform then.
-  private func requireSameAudience(_ draft: Draft) throws {
-    guard draft.type == .post, try ledger.privateUsers.isUnlockedByOwner(draft.user) else { return }
-    if let (id, kind) = draft.own, try ledger.post(id, kind) != nil { return }
+  /// An owner's `unlock` has published only the posts, replies and shares that were on the platform then.
+  private func requireSameAudience(_ event: Event, _ draft: Draft, _ row: Row, in file: ImportFile) throws {
+    guard let owner = try ledger.privateUsers.audienceOwner(of: event), try ledger.privateUsers.isUnlockedByOwner(owner)
+    else { return }
+    var known = event
+    if draft.isUnnamed, let earlier = try UnnamedPosts(file: ledger.file).find(event.id, row) {
+      if event.type == .share { return }
+      known.id = earlier.id
+    }
+    if try ledger.deletions.outdate(known) || edits.changesNothing(known, from: file) { return }
     throw Mistake(
-      "the user is private here, but has unlocked the account on the platform. "
-        + "To publish this post, add --allow-publish")
+      "the user \(Mistake.quoted(owner.description)) is private here, but has unlocked the account on the platform. "
+        + "To publish this \(event.type.rowName), add --allow-publish")
   }
 
   private func requireKnown(_ user: UserID, _ name: String) throws {

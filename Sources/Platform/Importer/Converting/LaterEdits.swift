@@ -47,6 +47,14 @@ final class LaterEdits {
         + "If this file is the newer export, renew its time with `touch`, and import it again")
   }
 
+  /// Whether the platform has the event's post, and would keep its content.
+  func changesNothing(_ event: Event, from source: ImportFile) throws -> Bool {
+    let post = event.writing?.post ?? event.postID
+    guard let stored = try platform.contents([post])[post] else { return false }
+    let candidate = Candidate(post: event, statesAttachments: source.statesAttachments, differsFromLedger: false)
+    return Self.edit(for: candidate, stored: stored) == nil
+  }
+
   /// Runs a statement with the four columns of `content`. Returns whether it has found a row.
   @discardableResult
   private func run(_ sql: StaticString, _ post: Event, _ source: ImportFile) throws -> Bool {

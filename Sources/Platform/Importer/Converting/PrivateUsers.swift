@@ -126,6 +126,15 @@ final class PrivateUsers {
     return try isUnlockedByOwner(owner)
   }
 
+  /// The user whose lock decides who sees an event's content. Nil if it has none.
+  func audienceOwner(of event: Event) throws -> UserID? {
+    switch event.action {
+    case .post, .share: event.user
+    case .comment(let post, _), .edit(let post, _): try owner(ofThreadWith: post) ?? post.author
+    default: nil
+    }
+  }
+
   /// Whether the account is private in the export, but its owner has made it public on the platform.
   func isUnlockedByOwner(_ user: UserID) throws -> Bool {
     guard try has(user) else { return false }
