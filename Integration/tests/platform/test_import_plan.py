@@ -46,6 +46,24 @@ def test_a_final_line_break_is_needed_only_if_a_cut_id_could_admit_a_reader(tmp_
     assert len(report["questions"]) == questions
 
 
+@pytest.mark.parametrize(
+    ("name", "text", "warning"),
+    [
+        ("blocks.csv", "user_id,target_id\n1,2\n1,3\n", "row counts (block: 2)"),
+        ("past.csv", "type,user_id,target_id\nfollow,1,2\nmute,1,3\n", "row counts (follow: 1, mute: 1)"),
+        ("users.csv", "id,banned\n1,f\n", "No file says who is private"),
+        ("columns.txt", "file,column,meaning,public\n,words,text,\n", "--columns has no line for “category_id”"),
+    ],
+    ids=["blocks", "mixed", "users", "columns"],
+)
+def test_a_first_import_warns_of_losses_that_it_cannot_detect(tmp_path, name, text, warning):
+    (tmp_path / "posts.csv").write_text("id,user_id,words,created_at,category_id\n1,1,hello,2021-03-05,9\n")
+    (tmp_path / name).write_text(text)
+    options = ["--columns", name] if name == "columns.txt" else [name, "--column", "words=text"]
+    words = [PROGRAM, "import", "posts.csv", *options, "--dry-run", "--data-dir", tmp_path]
+    assert warning in subprocess.run(words, cwd=tmp_path, capture_output=True, text=True, timeout=60, check=True).stderr
+
+
 @pytest.mark.embedded_only
 def test_a_later_export_that_has_lost_what_hides_posts_is_refused(start_cluster, tmp_path):
     cluster = start_cluster(brokers=1)

@@ -88,6 +88,21 @@ package struct ColumnMeanings: Sendable {
     }
   }
 
+  /// Names the columns whose rules the table may have lost without any evidence.
+  func notesOnUnlistedColumns(_ files: [ImportFile]) -> [String] {
+    if entries.isEmpty { return [] }
+    let listsAllColumns = entries.contains(where: \.isUncorrected)
+    return files.compactMap { file -> String? in
+      let listed = Set(places(for: file.source.name).map { ColumnNames.plain(entries[$0].column) })
+      let unlisted = file.columns.all.filter { !listed.contains($0.key) && !$0.isInner && !$0.isIgnored }
+      let names = unlisted.filter { $0.rules.isEmpty && (listsAllColumns || $0.place == nil) }.map(\.name)
+      if names.isEmpty { return nil }
+      return
+        "\(file.source.name): --columns has no line for \(names.map { Mistake.quoted($0) }.joined(separator: ", ")). "
+        + "If that file was truncated, rows that its lost lines hide become public"
+    }
+  }
+
   /// The entries for a file, the general ones first. The next export may be in another folder.
   private func places(for file: String) -> [Int] {
     func base(_ path: String) -> String? { path.split(separator: "/").last?.lowercased() }

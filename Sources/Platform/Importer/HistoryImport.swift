@@ -130,6 +130,7 @@ public final class HistoryImport {
       try LostColumnCheck(files: files, ledger: ledger, options: options, hadHiddenUsers: hadHiddenUsers).run(
         into: &plan)
     }
+    if plan.questions.isEmpty { plan.notes += options.meanings.notesOnUnlistedColumns(files) }
     plan.keptHidden = try ledger.keptHiddenCount()
     // Mentions in posts need the handles.
     return files.filter { $0.columns.usualType == .profile } + files.filter { $0.columns.usualType != .profile }

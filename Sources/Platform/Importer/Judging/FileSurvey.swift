@@ -139,7 +139,15 @@ struct FileSurvey {
       guard let values = tables[.post]?.unused[column.index], values.filled > 0 else { continue }
       notes.append("if \(Mistake.quoted(column.name)) has the titles of posts, add --column \(column.key)=title")
     }
-    return notes
+    return notes + [noteOnRowCounts].compactMap(\.self)
+  }
+
+  /// No other file refers to a block or a deletion, so only the user can tell that some are missing.
+  private var noteOnRowCounts: String? {
+    guard tables.count > 1 || tables.keys.contains(where: { $0.protects && $0 != .profile }) else { return nil }
+    let counts = sortedTables.map { "\($0.rowName): \($1.rows)" }.joined(separator: ", ")
+    return "compare its row counts (\(counts)) with your database. "
+      + "If the file was truncated between two lines, what the lost rows hide becomes visible"
   }
 
   func questions(among others: [FileName]) -> [ImportPlan.Question] {

@@ -20,6 +20,9 @@ struct LostColumnCheck {
     let hiding = Self.types.filter { type in
       !keys(hiding: type).isEmpty && (type == .profile || files.contains { $0.types.contains(type) && $0.hasMarks })
     }
+    if !hasHistory, !options.allowsPartial, !statesPrivacy, files.contains(where: { $0.types.contains(.post) }) {
+      plan.notes.append("No file says who is private, so new accounts and their posts will be public")
+    }
     guard hasHistory || !hiding.isEmpty else { return }
     try collectTraits()
     if hasHistory, !options.allowsPartial {
@@ -38,6 +41,9 @@ struct LostColumnCheck {
     guard type == .profile else { return Set(columns.filter { !$0.isInner }.map(\.key)) }
     return ledger.roster.markKeys.union(columns.filter { $0.person != nil }.map(\.key))
   }
+
+  /// A column about deletions or bans does not say who is private.
+  private var statesPrivacy: Bool { keys(hiding: .profile).contains { !Self.means($0, .deleted, .withdrawn) } }
 
   private var ignoredKeys: [String] { files.flatMap(\.columns.all).filter(\.isIgnored).map(\.key) }
 
@@ -125,8 +131,8 @@ struct LostColumnCheck {
           text: "an earlier import had \(column), and this one does not. New users who may be private or banned: "
             + "\(newUsers). Add the file of users with that column",
           answers: [.allowPartial(if: "all new users are public, unless these files hide them")]))
-    } else if keys(hiding: .profile).isEmpty {
-      plan.notes.append("No file says who is private or banned. New accounts that will be public: \(newUsers)")
+    } else if !statesPrivacy {
+      plan.notes.append("No file says who is private. New accounts that will be public: \(newUsers)")
     }
   }
 
