@@ -3,6 +3,7 @@ is shut down cleanly."""
 
 import contextlib
 import os
+import shutil
 import signal
 import socket
 
@@ -11,7 +12,7 @@ import pytest
 from support.cluster import Cluster
 from support.commands import ok, run
 from support.platform.gateway import GatewayClient
-from support.paths import PROGRAM
+from support.paths import PLATFORM, PROGRAM
 from support.ports import free_port
 from support.waiting import until
 
@@ -119,3 +120,21 @@ def test_a_taken_port(engine, port, scratch):
         stack.callback(run, PROGRAM, "down", "--data-dir", place)
         started = ok(PROGRAM, *words)
         assert "no platform: port 8081 is taken" in started.error and "Ready after" in started.text
+
+
+def test_a_detached_start_reports_a_consumer_that_has_exited(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1)
+    program, wrapper = shutil.copy(PROGRAM, tmp_path), tmp_path / PLATFORM.name
+    wrapper.write_text(
+        f"""#!/bin/sh
+        [ "$1" = gateway ] || exit 1
+        until grep -q "timeline ended" '{tmp_path}/platform/supervisor.log'; do sleep 0.1; done
+        exec '{PLATFORM}' "$@"
+        """
+    )
+    wrapper.chmod(0o755)
+    words = ["-b", cluster.bootstrap, "--data-dir", tmp_path, "--gateway-port", free_port(), "--restart", "never"]
+    try:
+        assert "timeline exited during startup, and is stopped" in ok(program, "platform", "--detach", *words).error
+    finally:
+        run(PROGRAM, "down", "--data-dir", tmp_path)

@@ -158,6 +158,7 @@ enum Up {
         throw ClusterError(error.kind, "the cluster runs, but the platform does not accept posts: \(error)")
       }
       PlatformCommand.announce(try PlatformCommand.options(arguments, servers: "", port: gatewayPort))
+      await PlatformCommand.warnOfExits(in: options.dataDirectory)
     }
   }
 

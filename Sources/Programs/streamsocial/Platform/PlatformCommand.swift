@@ -55,6 +55,7 @@ enum PlatformCommand {
       words += try EraseCommand.passedOn(arguments) + options.consumerWords
       try await DetachedSupervisor.start(words, dataDirectory: options.directory.path)
       announce(options)
+      await warnOfExits(in: options.dataDirectory)
       return .success
     }
     // Fail here if the cluster does not answer. Otherwise only the logs of the processes would say so.
@@ -146,6 +147,15 @@ enum PlatformCommand {
     guard !arguments.has(Self.port), !erases, GatewayAccess.words(arguments).isEmpty else { throw obstacle }
     Up.say("no platform: \(obstacle)")
     return 0
+  }
+
+  /// A start waits only for the gateway, and a detached supervisor reports exits only in its log.
+  static func warnOfExits(in dataDirectory: String) async {
+    let processes = await PlatformStatus.ofDirectory(dataDirectory)?.processes ?? []
+    let logs = SupervisorDirectory.ofPlatform(in: dataDirectory).path
+    for process in processes where process.unaskedEnds > 0 {
+      Up.say("warning: \(process.name) exited during startup, and is \(process.state). See \(logs)/\(process.name).log")
+    }
   }
 
   static func announce(_ options: PlatformOptions) {
