@@ -100,7 +100,8 @@ export function makeMessages(topic, place) {
     read();
   });
   const head = element("tr", {}, ...["", "Partition", "Offset", "Time", "Key", "Value"].map((name, index) =>
-    element("th", { scope: "col", class: index === 1 || index === 2 ? "number" : undefined, text: name, ...(index === 0 ? { "aria-label": "Open" } : {}) })));
+    element("th", { scope: "col", class: index === 1 || index === 2 ? "number" : undefined, text: name })));
+  head.children[0].append(element("span", { class: "unseen", text: "Open" }));
   list.append(element("table", { class: "messages" }, element("thead", {}, head), rows));
   const node = element("div", {}, form, note, list, back);
   return {
