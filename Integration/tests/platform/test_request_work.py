@@ -39,7 +39,7 @@ EXEMPT = {
     rf"/v1/users/({VETERAN}|{STAR}|{PRIVATE})/export": "the response has the user's whole history",
     rf"/v1/users/({VETERAN}|{STAR}|{PRIVATE})/unread": "it stops at 100, which the small history does not reach",
     rf"/v1/users/{PRIVATE}/notifications": "the small history does not fill a page; an entry checks up to 500 requests",
-    r"/v1/search\?q=&": "it skips the comments that are newer than the page's posts",
+    r"/v1/search\?q=&": "it skips up to 5,000 comments, which the small history does not reach",
 }
 
 
@@ -229,6 +229,15 @@ def test_blocks_and_a_reply_limit_at_most_double_the_work_of_a_viral_post(app):
     until(lambda: app.gateway.get(f"/v1/posts/{viral}")["post"]["comments"] == 266, 120, "the count is refreshed")
 
 
+def odd_time(start, number):
+    """The time of a hidden post. A rounded cursor has an even number of milliseconds."""
+    return start + (2 * number + 1.5) / 1000
+
+
+def cursor_time(app, text):
+    return int(API(app.gateway.port).get("/v1/search", q=text)["next"].split("-")[1])
+
+
 @pytest.fixture(scope="module")
 def buried(app):
     """Texts that a search for `zebra` does not reach within one budget."""
@@ -238,12 +247,14 @@ def buried(app):
     if isinstance(app.database, PostgresWork):
         # Empty slices stand for those without a match.
         newest = int(app.history.start * 1000) + 10**8
-        slices = f"SELECT -n, 20000, {newest} + n, {newest} + n FROM generate_series(1, 1000) n"
+        slices = f"SELECT -n, 20000, {newest} + 2 * n + 1, {newest} + 2 * n + 1 FROM generate_series(1, 1000) n"
         app.database.server.sql(f"INSERT INTO streamsocial_search_index_1.slice {slices}")
         app.send([event("post", 84, text="zebu") for _ in range(1000)])
     else:
         # They have the same indexed prefix, and are in the partition that has too many terms to expand `zebra`.
-        app.send([event("post", 84, text="zebu") for _ in range(5100)])
+        private = [event("post", 84, odd_time(then + 1, n), text="zebu") for n in range(5500)]
+        private += [event("post", 84, then, text="zebra0 " * 40) for _ in range(130)]
+        app.send([event("lock", 84), *private])
     return texts
 
 
@@ -252,6 +263,46 @@ def test_a_search_that_runs_out_of_budget_continues_at_its_cursor(app, buried):
     assert pages[0] == [] and list(itertools.chain(*pages)) == buried
     assert app.pages("from:82") == [buried[::4]]
     assert list(itertools.chain(*app.pages("old-zebra4"))) == [buried[4], *buried[40:]]
+
+
+def test_a_search_cursor_does_not_have_the_time_of_a_hidden_post(app, buried):
+    assert cursor_time(app, "zebra") % 2 == 0
+
+
+def test_private_completions_do_not_change_the_pages_of_a_search(app, buried):
+    app.send([event("lock", 84), event("post", 81, app.history.start - 60_000, text="zebec")])
+    pages = app.pages("zebec")
+    app.send([event("post", 84, text=f"zebec{number}") for number in range(40)])
+    assert app.pages("zebec") == pages
+
+
+@pytest.mark.long
+def test_long_runs_without_a_visible_match_end_at_rounded_cursors(app):
+    start = app.history.start + 3300
+    post = event("post", 93, start, text="ebb flow")
+    app.send([post, event("comment", 99, start + 0.5, post_id=post_id(post), text="First")])
+    words = ("tide ebb", "tide flow")
+    app.send(
+        [event("comment", 96, odd_time(start + 1, n), post_id=post_id(post), text=words[n % 2]) for n in range(22_000)],
+        [event("block", 93, target_id=96)],
+    )
+    assert cursor_time(app, "tide") % 2 == 0
+
+    thread = f"/v1/posts/{post_id(post)}"
+    cursor = app.gateway.get(thread)["next"]
+    assert cursor.endswith("0-7000-8000-000000000000")
+    assert [one["text"] for one in app.gateway.get(f"{thread}?before={cursor}")["comments"]] == ["First"]
+
+    page, empty_pages = {"posts": [], "next": f"0-{int(start + 46) * 1000}-0"}, -1
+    while not page["posts"]:
+        assert int(page["next"].split("-")[1]) % 2 == 0
+        page, empty_pages = app.gateway.get(f"/v1/search?before={page['next']}"), empty_pages + 1
+    assert empty_pages > 0 and page["posts"][0]["text"] == "ebb flow"
+
+    for text in ("ebb flow", "ebb-flow"):
+        pages = app.pages(text)
+        assert list(itertools.chain(*pages)) == ["ebb flow"]
+        assert pages[0] == [] or isinstance(app.database, PostgresWork)
 
 
 @pytest.mark.long

@@ -30,6 +30,8 @@ struct PostgresSearch: SearchTables {
   private static let maximumSlices = 128
   /// Frequent words are found sooner by reading so many posts than by the index.
   private static let recentCount: Int64 = 1000
+  /// The budget of a search without words, which skips comments.
+  private static let maximumScanned: Int64 = 5000
 
   /// The most entries of a post. Natural texts of the greatest length have fewer different words.
   private static let mostEntries = 4096
@@ -150,8 +152,9 @@ struct PostgresSearch: SearchTables {
       """
       SELECT \(columns) FROM (SELECT * FROM doc WHERE (time, \(position) ORDER BY time \(order) LIMIT $7::bigint) AS recent
       WHERE \(matches) ORDER BY time \(order) LIMIT $5::bigint
-      """, (search.phrases.isEmpty ? Int64.max : recentCount).parameter)
-    if hits.count == count || search.phrases.isEmpty { return hits }
+      """, (search.phrases.isEmpty ? maximumScanned : recentCount).parameter)
+    if hits.count == count { return hits }
+    if search.phrases.isEmpty { return try hits + endOfScan(before: before, in: schema, connection) }
 
     hits = []
     let (chosen, cursor) = try Self.slices(before: before, in: schema, connection)
@@ -171,6 +174,26 @@ struct PostgresSearch: SearchTables {
     }
     if let cursor { hits.append(SearchHit(budgetEndingAt: cursor)) }
     return hits
+  }
+
+  /// The marker of an exhausted budget, unless the scan has reached the oldest post.
+  private static func endOfScan(before: SearchPosition, in schema: String, _ connection: PostgresConnection)
+    throws(DatabaseError) -> [SearchHit]
+  {
+    let sql = """
+      SELECT time, offset, partition FROM doc WHERE (time, offset, partition) < ($1::bigint, $2::bigint, $3::bigint)
+      ORDER BY time DESC, offset DESC, partition DESC OFFSET $4::bigint LIMIT 1
+      """
+    func position(skipping count: Int64) throws(DatabaseError) -> SearchPosition? {
+      let numbers: [Int64] = [before.time, before.offset, before.partition, count]
+      let rows = try connection.run([PostgresQuery(PostgresSQL.dialect(sql, schema: schema), numbers.map(\.parameter))])
+      return rows[0].all { SearchPosition(time: $0.integer(0), offset: $0.integer(1), partition: $0.integer(2)) }.first
+    }
+    // The margin is for rows that were deleted since the scan.
+    guard let end = try position(skipping: maximumScanned * 9 / 10),
+      let halfway = try position(skipping: maximumScanned / 2)
+    else { return [] }
+    return [SearchHit(budgetEndingAt: end.roundedUp(atMost: halfway))]
   }
 
   /// The slices within the budget, the newest first, and a position above all posts of the others. Slices that span

@@ -19,6 +19,8 @@ struct FileSearch {
   /// The most occurrences of a prefix that FTS5 may merge.
   private static let maximumMerged = 5000
   private static let maximumSelectors = 16
+  /// The budget of a search without words, which finds only posts.
+  private static let maximumSkippedComments = 5000
   /// The budget: how many matches of the rarest selector each window has.
   private static let windowSizes: [Int64] = [256, 1024, 2048, 2048]
 
@@ -125,29 +127,39 @@ struct FileSearch {
     let (source, place) =
       expression == nil
       ? ("doc_row WHERE", "place")
-      : ("search CROSS JOIN doc_row ON place = search.rowid WHERE search MATCH ?8 AND", "search.rowid")
-    let check = "AND NOT EXISTS (SELECT 1 FROM json_each(?9) WHERE NOT instr(' ' || search.terms || ' ', value))"
+      : ("search CROSS JOIN doc_row ON place = search.rowid WHERE search MATCH ?7 AND", "search.rowid")
+    let check = "AND NOT EXISTS (SELECT 1 FROM json_each(?8) WHERE NOT instr(' ' || search.terms || ' ', value))"
     // Within a millisecond, places have the order of the offsets.
     let rows = try file.statement(
       """
-      SELECT place >> \(bits), offset, user, id, about, text FROM \(source) \(place) >= ?6 AND \(place) < ?7
-        AND (place >> \(bits), offset, ?4) < (?1, ?2, ?3) AND (?5 OR about IS NULL) \(checksPhrases ? check : "")
+      SELECT place >> \(bits), offset, user, id, about, text FROM \(source) \(place) >= ?5 AND \(place) < ?6
+        AND (place >> \(bits), offset, ?4) < (?1, ?2, ?3) \(checksPhrases ? check : "")
       ORDER BY \(place) DESC
       """)
     defer { rows.reset() }
     let numbers: [Int64] = [
-      before.time, before.offset, before.partition, partition, search.findsComments ? 1 : 0, places.lowerBound,
-      places.upperBound,
+      before.time, before.offset, before.partition, partition, places.lowerBound, places.upperBound,
     ]
     for (index, number) in numbers.enumerated() { rows.bind(Int32(index) + 1, number) }
-    if let expression { rows.bind(8, expression) }
+    if let expression { rows.bind(7, expression) }
     if checksPhrases {
       let substrings = search.phrases.map { Self.quoted(" " + $0.terms + ($0.isOpen ? "" : " ")) }
-      rows.bind(9, "[" + substrings.joined(separator: ",") + "]")
+      rows.bind(8, "[" + substrings.joined(separator: ",") + "]")
     }
     var hits: [SearchHit] = []
+    var skipped = 0
+    var halfway = before
     while hits.count < limit, try rows.step() {
-      if let hit = SearchHit(rows, partition: partition) { hits.append(hit) }
+      if search.findsComments || rows.isNull(4) {
+        if let hit = SearchHit(rows, partition: partition) { hits.append(hit) }
+        continue
+      }
+      skipped += 1
+      let position = SearchPosition(time: rows.integer(0), offset: rows.integer(1), partition: partition)
+      if skipped == Self.maximumSkippedComments / 2 { halfway = position }
+      if skipped == Self.maximumSkippedComments {
+        return hits + [SearchHit(budgetEndingAt: position.roundedUp(atMost: halfway))]
+      }
     }
     return hits
   }
