@@ -47,6 +47,12 @@ def test_the_response_lists_the_fields_that_lose_a_merge(gateway):
         assert gateway.post(event | more | {lost: "c", "id": new_id(time.time() - 30)})["superseded_fields"] == [lost]
 
 
+def test_a_late_handle_is_reported_as_superseded(gateway):
+    send(gateway, "profile", 91, handle="current")
+    late = gateway.post({"type": "profile", "user_id": 91, "handle": "former", "id": new_id(time.time() - 30)})
+    assert late["superseded_fields"] == ["handle"]
+
+
 def test_a_late_action_is_refused_unless_it_is_a_retry(gateway):
     common = {"user_id": 10, "target_id": 11, "post_id": send(gateway, "post", 10, text="a")}
     pairs = [({"type": kind}, {"type": f"un{kind}"}) for kind in ("like", "share", "follow")]

@@ -51,6 +51,8 @@ def test_a_post_is_found_at_once(gateway):
     assert gateway.get(f"/v1/posts/{answer['post_id']}?after={gone['at']}", status=404)["error"]["behind_ms"] is not None
     # A client that waited without success must not take this for a complete answer.
     assert GatewayClient(gateway.port).get("/v1/search?after=user-actions-0@999999999")["behind_ms"] is None
+    unknown = GatewayClient(gateway.port).get(f"/v1/posts/{answer['post_id']}?after=user-actions-0@999999999", status=404)
+    assert unknown["error"]["behind_ms"] is None
 
 
 def test_batches_get_an_answer_for_each_event(cluster, gateway):

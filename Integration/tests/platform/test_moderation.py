@@ -207,15 +207,19 @@ def test_a_suspension_tells_why_and_ends_by_itself(gateway):
     until(lambda: gateway.ask("POST", "/v1/events", json.dumps(post(71, "back")))[0] == 200, 60, "the user can post")
 
 
-def test_reversing_a_sanction_that_was_never_imposed_notifies_nobody(gateway):
+def test_reversing_a_sanction_that_is_not_in_force_notifies_nobody(gateway):
     decision = {"user_id": 1, "reason": "mistyped id"}
     innocent, spam = send(gateway, post(7201, "hello")), send(gateway, post(7201, "spam"))
     send(gateway, decision | {"type": "take_down", "post_id": spam})
     send(gateway, decision | {"type": "unsuspend", "target_id": 7201})
-    for post_id in (innocent, spam):
+    for post_id in (innocent, spam, spam):
         send(gateway, decision | {"type": "restore", "post_id": post_id})
     inbox = gateway.get("/v1/users/7201/notifications")["notifications"]
     assert [(one["kind"], one.get("post_id")) for one in inbox] == [("restore", spam), ("take_down", spam)]
+    for kind in ["suspend", "unsuspend", "unsuspend"] * 2:
+        send(gateway, decision | {"type": kind, "target_id": 7202})
+    inbox = gateway.get("/v1/users/7202/notifications")["notifications"]
+    assert [one["kind"] for one in inbox] == ["unsuspend", "suspend"] * 2
 
 
 def test_the_webhook_and_the_limits_decide_before_anything_is_stored(cluster, scratch, gateway):

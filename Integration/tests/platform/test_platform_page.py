@@ -786,6 +786,18 @@ def test_the_profile_form_sends_only_what_was_changed(browser, gateway, address)
         assert (profile["name"], profile["bio"]) == ("Anonymous", "Two\r\nlines")
 
 
+def test_a_handle_from_a_slow_clock_is_saved(browser, gateway, address):
+    send(gateway, {"type": "profile", "user_id": 842, "handle": "punctual"})
+    with browser.page(f"{address}#/user/842") as page:
+        page.clock.set_fixed_time(time.time() - 200)
+        page.reload()
+        act_as(page, 842)
+        page.click(".profile summary")
+        page.get_by_label("Handle").fill("belated")
+        page.get_by_role("button", name="Save").click()
+        expect(page.locator(".profile .handle")).to_have_text("@belated")
+
+
 def leave_unsent(page, event, days=0):
     """Puts an event into the outbox, as if the page had been closed while it was offline."""
     written = time.time() - days * 86_400

@@ -214,7 +214,9 @@ extension World {
   try world.send(together: ends + ends)
   #expect(try !world.isSuspended(1))
   #expect(try world.isSuspended(2))
+  try world.decide(.lift, .user(1))
   #expect(try world.inbox(1).map(\.kind) == [.unsuspend, .suspend])
+  #expect(try world.inbox(2).map(\.kind) == [.suspend, .suspend])
   #expect(try world.reader.dueEndsOfSuspensions(now: world.now, count: 9).isEmpty)
   #expect(try world.differences() == [])
 }
