@@ -177,18 +177,18 @@ private func size(of path: String, on bench: JournalBench) throws -> Int {
 }
 
 /// A journal whose last round begins at byte 8192 and has three sectors.
-private func benchWithTwoRounds() throws -> JournalBench {
+private func benchWithTwoRounds(filler: String = "x") throws -> JournalBench {
   let bench = try JournalBench()
   let log = try bench.makeLog()
-  for text in ["one", String(repeating: "x", count: 1200)] {
+  for text in ["one", String(repeating: filler, count: 1200)] {
     try log.add(text)
     bench.run()
   }
   return bench
 }
 
-@Test(arguments: 1..<8) func aTornLastRoundIsNoDamage(lostSectors: Int) throws {
-  let bench = try benchWithTwoRounds()
+@Test(arguments: 1..<8, ["x", "\0"]) func aTornLastRoundIsNoDamage(lostSectors: Int, filler: String) throws {
+  let bench = try benchWithTwoRounds(filler: filler)
   let file = try bench.disk.open(bench.journalFiles[0], create: false)
   for sector in 0..<3 where lostSectors >> sector & 1 == 1 {
     try file.write(bytes: [UInt8](repeating: 0, count: 512), at: 8192 + sector * 512)
@@ -198,9 +198,9 @@ private func benchWithTwoRounds() throws -> JournalBench {
 }
 
 /// The positions are in each field of the header, in the label, in the records, in the padding, and in unused space.
-@Test(arguments: [0, 8, 12, 13, 15, 16, 44, 50, 1100, 2000, 4096])
-func aFlippedBitInTheLastRoundIsNoTornWrite(position: Int) throws {
-  let bench = try benchWithTwoRounds()
+@Test(arguments: [0, 8, 12, 13, 15, 16, 44, 50, 1100, 2000, 4096], ["x", "\0"])
+func aFlippedBitInTheLastRoundIsNoTornWrite(position: Int, filler: String) throws {
+  let bench = try benchWithTwoRounds(filler: filler)
   bench.disk.flipBit(of: bench.journalFiles[0], at: 8192 + position, bit: 3)
   try bench.start()
   #expect(bench.store.wasJournalDamaged == (position < 2000))

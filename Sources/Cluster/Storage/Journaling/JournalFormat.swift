@@ -15,6 +15,10 @@ import Records
 ///
 /// An entry's offset and epoch are those of the log's end before its batches. An entry without batches is a truncation:
 /// the log's earlier entries are void from its offset on.
+///
+/// A sector of zeros is the sign of a torn write. So a round that contains such sectors ends with a trailer: an entry
+/// without a topic name, whose payload is the salt 8 and the complement of their count 4. Replay skips this entry, in
+/// release 0.5 too.
 enum JournalFormat {
   static let blockBytes = 4096
   static let roundHeaderBytes = 24
@@ -58,6 +62,20 @@ enum JournalFormat {
 
   /// Fills in the header of a round, and pads it to whole blocks.
   static func seal(_ round: inout [UInt8], salt: UInt64, sequence: UInt64) {
+    addHeaderAndTrailer(to: &round, salt: salt, sequence: sequence)
+    round.fillBlock()
+  }
+
+  private static func addHeaderAndTrailer(to round: inout [UInt8], salt: UInt64, sequence: UInt64) {
+    if zeroSectors(in: round[...]) > 0 {
+      let noTopic = label(.zero, TopicPartition("", PartitionID(0)))
+      // The trailer itself can complete or end a sector of zeros, so they are counted after it is added.
+      let draft = trailerPayload(salt: salt, zeroSectors: 0)
+      draft.withUnsafeBytes { addEntry(to: &round, label: noTopic, .init(offset: .zero), batches: $0) }
+      let payload = trailerPayload(salt: salt, zeroSectors: zeroSectors(in: round[...]))
+      round.removeLast(draft.count)
+      round += payload
+    }
     round.withUnsafeMutableBytes { bytes in
       bytes.storeBytes(of: salt.littleEndian, toByteOffset: 0, as: UInt64.self)
       bytes.storeBytes(of: UInt32(bytes.count - roundHeaderBytes).littleEndian, toByteOffset: 12, as: UInt32.self)
@@ -65,7 +83,22 @@ enum JournalFormat {
       let checksum = CRC32C.checksum(UnsafeRawBufferPointer(rebasing: bytes[12...]))
       bytes.storeBytes(of: checksum.littleEndian, toByteOffset: 8, as: UInt32.self)
     }
-    round.fillBlock()
+  }
+
+  private static func trailerPayload(salt: UInt64, zeroSectors: Int) -> [UInt8] {
+    var bytes: [UInt8] = []
+    bytes.append(number: salt)
+    bytes.append(number: ~UInt32(zeroSectors))
+    return bytes
+  }
+
+  /// How many sectors after the header's contain only zeros.
+  private static func zeroSectors(in round: ArraySlice<UInt8>) -> Int {
+    round.withUnsafeBytes { bytes in
+      stride(from: sectorBytes, to: bytes.count, by: sectorBytes).count { start in
+        bytes[start..<min(start + sectorBytes, bytes.count)].allSatisfy { $0 == 0 }
+      }
+    }
   }
 
   // MARK: Reading
@@ -107,26 +140,36 @@ enum JournalFormat {
 
   /// Whether the bytes at this position, which are no valid round, cannot be the result of a torn write.
   ///
-  /// Rounds overwrite zeros or extend the file, so a torn one has a sector of zeros, or passes the end of the file. A
-  /// corrupt round whose records contain a whole sector of zeros looks the same.
+  /// Rounds overwrite zeros or extend the file, so a torn one has more sectors of zeros than were written, or passes the
+  /// end of the file.
   static func isCorruptRound(at position: Int, of file: [UInt8], salt: UInt64) -> Bool {
     var reader = Reader(rest: file.dropFirst(position))
-    guard let storedSalt = reader.number(UInt64.self), let stored = reader.number(UInt32.self),
-      let length = reader.number(UInt32.self), reader.number(UInt64.self) != nil
+    guard let storedSalt = reader.number(UInt64.self), let storedChecksum = reader.bytes(4),
+      let length = reader.number(UInt32.self), let sequence = reader.number(UInt64.self)
     else { return false }
     // A flipped bit in unused space harms nothing.
     guard storedSalt == salt else { return file[position...].prefix(sectorBytes).count { $0 != 0 } > 8 }
-    let start = position + roundHeaderBytes
-    let end = start + Int(length)
-    let isWritten = { (sector: Int) in file[sector...].prefix(sectorBytes).contains { $0 != 0 } }
-    if end <= file.count, stride(from: position, to: end, by: sectorBytes).allSatisfy(isWritten) { return true }
+    let end = position + roundHeaderBytes + Int(length)
+    if end <= file.count {
+      let round = file[position..<end]
+      if zeroSectors(in: round) <= writtenZeroSectors(of: round, salt: salt) { return true }
+    }
 
-    // If only the length is corrupt, the checksum matches the length of the entries.
+    // If only the length or the trailer is corrupt, the entries reproduce the checksum.
     guard let entriesEnd = salvage(at: position, of: file).last?.batches.endIndex else { return false }
-    var covered: [UInt8] = []
-    covered.append(number: UInt32(entriesEnd - start))
-    covered += file[position + 16..<entriesEnd]
-    return covered.withUnsafeBytes { CRC32C.checksum($0) } == stored
+    var written = Array(file[position..<entriesEnd])
+    addHeaderAndTrailer(to: &written, salt: salt, sequence: sequence)
+    let found = file[position...].prefix(written.count)
+    return written[8..<12] == storedChecksum && found.count == written.count
+      && zeroSectors(in: found) <= zeroSectors(in: written[...])
+  }
+
+  /// The count in a round's trailer. Zero if it has none, or if its end is torn, which makes the count impossibly high.
+  private static func writtenZeroSectors(of round: ArraySlice<UInt8>, salt: UInt64) -> Int {
+    var reader = Reader(rest: round.suffix(12))
+    guard reader.number(UInt64.self) == salt, let complement = reader.number(UInt32.self) else { return 0 }
+    let count = Int(~complement)
+    return count <= round.count / sectorBytes ? count : 0
   }
 
   /// The entries that can still be parsed if a corrupt round begins at this position. Nothing about them is verified.
