@@ -18,7 +18,7 @@ extension PartitionLog {
 
   /// Corrects a base offset of the last batch that corruption has raised. No checksum covers it, and no later batch
   /// contradicts it. Compaction also leaves gaps, so the batch is moved only if the log is known to have ended there,
-  /// or if no append has left a gap and a single flipped bit explains this one.
+  /// or if no append has left a gap.
   ///
   /// - Parameter appendedFrom: the offset from which only an append can have left a gap. Nil if unknown.
   /// - Parameter wasLogEnd: whether a checkpoint or the journal has this offset as an end of the log.
@@ -37,8 +37,7 @@ extension PartitionLog {
     }
     guard cursor == position, logStartOffset <= expected, expected < last.baseOffset else { return nil }
     let isContiguous = expected >= appendedFrom ?? Offset(.max) && !fileSystem.exists(gapMarker)
-    let isBitFlip = (expected.rawValue ^ last.baseOffset.rawValue).nonzeroBitCount == 1
-    guard (isContiguous && isBitFlip) || wasLogEnd(expected + (last.nextOffset - last.baseOffset)),
+    guard isContiguous || wasLogEnd(expected + (last.nextOffset - last.baseOffset)),
       try reader.hasValidChecksum(last, at: position)
     else { return nil }
     let bytes = withUnsafeBytes(of: expected.rawValue.bigEndian) { Array($0) }

@@ -169,14 +169,18 @@ struct LogRepair {
     return header
   }
 
-  /// The offset after a last batch that is complete but damaged. If its header is not plausible, returns `next`. Nil if
+  /// The offset after a last batch that is complete but damaged. If its offset count is unknown, returns `next`. Nil if
   /// the batch is incomplete.
   private func damagedEnd(at position: Int, from next: Offset) throws(LogError) -> Offset? {
     guard let header = try reader.header(at: position, end: segment.size) else { return nil }
     let most: Int64 = 1 << 20
     guard header.baseOffset >= next, header.baseOffset < next + most, Int64(header.lastOffsetDelta) < most,
       isPossible(header)
-    else { return next }
+    else {
+      // With a valid checksum, only the base offset or the epoch is corrupt, and the number of offsets is known.
+      guard header.lastOffsetDelta >= 0, try reader.hasValidChecksum(header, at: position) else { return next }
+      return next + (Int64(header.lastOffsetDelta) + 1)
+    }
     return header.nextOffset
   }
 
