@@ -200,6 +200,15 @@ import Wire
     #expect(h.partition("t")?.hasLeader == true && h.image.losses.isEmpty)
   }
 
+  @Test(arguments: [false, true]) func withoutElrsAnEmptiedOnlyReplicaIsALoss(isEmptied: Bool) {
+    var h = Harness.cluster { $0.bootstrapFeatures.removeAll { $0.name == Feature.eligibleLeaders.name } }
+    h.create("t", assignments: [[1]])
+    h.kill(1)
+    if isEmptied { h.start(1, incarnation: 101, directory: 101) } else { h.start(1, incarnation: 101) }
+    #expect(h.partition("t")?.hasLeader == true)
+    #expect(h.partition("t")?.mayHaveLostRecords == isEmptied)
+  }
+
   @Test func anOnlyReplicaThatWasCopiedToAnotherDiskLeads() {
     var h = Harness.cluster { $0.lastLeaderPatience = .seconds(3) }
     h.create("t", assignments: [[1]])

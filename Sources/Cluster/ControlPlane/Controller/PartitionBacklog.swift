@@ -108,6 +108,9 @@ extension ActiveController {
     let members = image.partitionsByMember[id] ?? []
     for partition in members {
       guard let state = image.partition(partition), departure.concerns(state, of: id) else { continue }
+      // Without ELRs, the last member stays in the ISR. `leaveAtOnce` would wait forever for it to leave.
+      let hasLeft = !elrEnabled && !state.hasLeader && state.isr == [id]
+      if hasLeft, state.mayHaveLostRecords || !departure.hasLost(state, of: id) { continue }
       if state.leader == id { led.append(partition) } else { others.append(partition) }
     }
     var backlog = PartitionBacklog(

@@ -81,6 +81,10 @@ struct PartitionChangeBuilder {
       lastKnownElr = [before.leader]
     }
     if let missed = deletion(missedBy: leader) { record.unknownTags.deletedRecords = missed }
+    if losesLastCopy {
+      mayLoseRecords = true
+      recoveryState = .recovering
+    }
     if mayLoseRecords { record.unknownTags.markLoss() }
     if isr != before.isr { record.isr = isr.map(\.rawValue) }
     if elr != before.elr { record.eligibleLeaderReplicas = elr.map(\.rawValue) }
@@ -102,6 +106,12 @@ struct PartitionChangeBuilder {
     unchanged.topicId = record.topicId
     unchanged.partitionId = record.partitionId
     return record == unchanged ? nil : .partitionChange(record)
+  }
+
+  /// Whether the replica that lost its disk will lead again without an unclean election.
+  private var losesLastCopy: Bool {
+    guard let withoutDisk, !before.mayHaveLostRecords else { return false }
+    return isr == [withoutDisk] || lastKnownElr == [withoutDisk]
   }
 
   /// The records that another of the compared logs has deleted, and this leader may still have.
