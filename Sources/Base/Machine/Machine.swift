@@ -16,6 +16,8 @@ public struct Machine {
   public var secrets: any RandomNumberGenerator
   /// Different after each start of the machine. Nil if unknown.
   public var boot: String?
+  /// Within one boot, different each time the log directory's file system is mounted. Nil if unknown.
+  package var mount: String?
   /// Writes a line to the log. The line does not contain the time. From any thread.
   public var log: @Sendable (String) -> Void
   /// Called when the node has ended. Ignore everything that it does afterwards. From either loop.

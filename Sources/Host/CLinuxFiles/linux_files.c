@@ -9,9 +9,43 @@
 #include <unistd.h>
 
 #ifdef __linux__
+#include <limits.h>
+#include <stdio.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
+
+#ifndef STATX_MNT_ID_UNIQUE
+#define STATX_MNT_ID_UNIQUE 0x4000U
+#endif
+
+// ext4 and XFS create a sysfs directory for each superblock, and sysfs numbers its inodes in sequence.
+static uint64_t superblock_id(unsigned major, unsigned minor) {
+  char path[PATH_MAX];
+  char device[PATH_MAX] = {0};
+  snprintf(path, sizeof path, "/sys/dev/block/%u:%u", major, minor);
+  if (readlink(path, device, sizeof device - 1) < 0) return 0;
+  const char *types[] = {"ext4", "xfs"};
+  for (size_t index = 0; index < sizeof types / sizeof *types; index++) {
+    struct stat status;
+    snprintf(path, sizeof path, "/sys/fs/%s/%s", types[index], basename(device));
+    if (stat(path, &status) == 0) return status.st_ino;
+  }
+  return 0;
+}
+
+uint64_t unique_mount_id(const char *path) {
+  struct statx status;
+  if (statx(AT_FDCWD, path, 0, STATX_MNT_ID_UNIQUE, &status) != 0) return 0;
+  // The kernel's own id needs Linux 6.8, and changes with each new container.
+  uint64_t superblock = superblock_id(status.stx_dev_major, status.stx_dev_minor);
+  if (superblock != 0) return superblock;
+#ifdef STATX_MNT_ID
+  if (status.stx_mask & STATX_MNT_ID_UNIQUE) return status.stx_mnt_id;
+#endif
+  return 0;
+}
 
 int64_t file_birth(const char *path) {
   struct statx status;
@@ -54,6 +88,11 @@ void sync_file_system(const char *path) {
   close(file);
 }
 #else
+uint64_t unique_mount_id(const char *path) {
+  (void)path;
+  return 0;
+}
+
 void sync_file_system(const char *path) {
   (void)path;
   sync();

@@ -208,6 +208,12 @@ public enum MachineBoot {
     let text = String(decoding: bytes.prefix { $0 > 32 }, as: UTF8.self)
     return text.isEmpty ? nil : text
   }
+
+  /// Within one boot, different each time the file system with this path is mounted. Nil if unknown.
+  package static func mount(of path: String) -> String? {
+    let id = unique_mount_id(path)
+    return id == 0 ? nil : String(id)
+  }
 }
 
 /// An open file. It is closed when it is released.

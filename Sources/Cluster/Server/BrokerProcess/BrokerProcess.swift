@@ -41,6 +41,7 @@ public final class BrokerProcess {
       case .restarts: Self.beginAnew()
       }
     }
+    machine.mount = MachineBoot.mount(of: configuration.logDirectory)
     machine.bucket = try configuration.bucket.map(Self.open)
     node = try Node(configuration, on: machine) { state, epoch in
       metrics?.changed(to: state, epoch: epoch)

@@ -6,6 +6,9 @@
 /// keep the time of the original, as on macOS.
 int64_t file_birth(const char *_Nonnull path);
 
+/// Identifies the mount of the file system that contains `path`. Not reused until a reboot. 0 if unknown, as on macOS.
+uint64_t unique_mount_id(const char *_Nonnull path);
+
 /// Asks the system to begin writing `count` bytes from `position` on to the disk. Does not wait until they are there.
 /// Does nothing on macOS.
 void start_writing(int file, int64_t position, int64_t count);

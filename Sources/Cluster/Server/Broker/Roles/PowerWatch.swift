@@ -11,13 +11,15 @@ import Settings
 /// Finds the topics that may have lost acknowledged records in a power loss.
 ///
 /// A broker suspects a cut if it starts after an unclean stop, and the page cache is gone: the machine has booted, or
-/// the file of this watch has to be read from the disk. If another replica has survived, the broker copies from it
-/// before it leads. So a topic is harmed only if the broker leads it without that, and the topic did not sync, lacks
-/// records, or allows unclean elections. The first case goes to the loss ledger, because no file shows what is missing.
+/// the file of this watch has to be read from a disk that may have been remounted. If another replica has survived, the
+/// broker copies from it before it leads. So a topic is harmed only if the broker leads it without that, and the topic
+/// did not sync, lacks records, or allows unclean elections. The first case goes to the loss ledger, because no file
+/// shows what is missing.
 final class PowerWatch {
   /// The content of the file.
   private struct Note: Equatable {
     var boot: String
+    var mount: String?
     /// `log.flush.interval.messages` in the broker's file. The start after a cut may have another value.
     var flushMessages: Int
     /// The same before the cut, while it is open what the cut has done to some partitions.
@@ -51,7 +53,8 @@ final class PowerWatch {
     let wasOnDiskOnly = machine.files.load(0..<1, of: path)
     let last = Self.note(in: (try? directory.files.contents(of: path)) ?? [])
     note = Note(
-      boot: machine.boot ?? "", flushMessages: directory.configuration.sources.integer(.logFlushIntervalMessages),
+      boot: machine.boot ?? "", mount: machine.mount,
+      flushMessages: directory.configuration.sources.integer(.logFlushIntervalMessages),
       flushMessagesAtCut: last?.flushMessagesAtCut, cutAt: last?.cutAt ?? -1)
     // Without use, the system would drop the file from its cache, and a killed process would look like a power loss.
     timer = machine.data.timer { [loop = machine.data, disk = machine.files] in
@@ -64,7 +67,9 @@ final class PowerWatch {
     timer.start(after: .seconds(10), every: .seconds(10))
     if let last, directory.cleanEpoch == nil {
       if isRecent { note.harmedTopics = last.harmedTopics }
-      if wasOnDiskOnly || last.boot != note.boot {
+      // Eviction loses nothing, because the kernel writes dirty pages first.
+      let stayedMounted = note.mount != nil && note.mount == last.mount
+      if (wasOnDiskOnly && !stayedMounted) || last.boot != note.boot {
         note.flushMessagesAtCut = max(last.flushMessages, last.flushMessagesAtCut ?? 1)
       }
     }
@@ -158,7 +163,7 @@ final class PowerWatch {
       let flushMessages = json["flush_messages"]?.string.flatMap({ Int($0) })
     else { return nil }
     return Note(
-      boot: boot, flushMessages: flushMessages,
+      boot: boot, mount: json["mount"]?.string, flushMessages: flushMessages,
       flushMessagesAtCut: json["flush_messages_at_cut"]?.string.flatMap { Int($0) },
       cutAt: Int64(json["cut_at"]?.integer ?? -1),
       harmedTopics: Set(json["harmed_topics"]?.array?.compactMap(\.string) ?? []))
@@ -167,6 +172,7 @@ final class PowerWatch {
   private func store() {
     let json: JSON = [
       "boot": .string(note.boot), "flush_messages": .string("\(note.flushMessages)"),
+      "mount": note.mount.map { .string($0) } ?? .null,
       "flush_messages_at_cut": note.flushMessagesAtCut.map { .string("\($0)") } ?? .null,
       "cut_at": .integer(Int(note.cutAt)), "harmed_topics": .array(note.harmedTopics.sorted().map { .string($0) }),
     ]
