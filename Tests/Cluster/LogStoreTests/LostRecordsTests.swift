@@ -170,7 +170,8 @@ extension LogStore {
   bench.disk.flipBit(of: path, at: before.count / 3 * 2 + byte, bit: 0)
   try bench.start()
   #expect(bench.foundLog()?.logEndOffset == Offset(3))
-  #expect(try bench.disk.contents(of: path) == before)
+  let segments = try bench.disk.list("logs/posts-0").filter { $0.hasSuffix(".log") }.sorted()
+  #expect(try segments.flatMap { try bench.disk.contents(of: "logs/posts-0/" + $0) } == before)
 }
 
 @Test(arguments: [false, true]) func aCompactionGapBeforeTheLastBatchStays(isClean: Bool) throws {
