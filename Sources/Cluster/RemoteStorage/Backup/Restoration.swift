@@ -68,8 +68,9 @@ package struct Restoration {
   package func checkDirectory() throws -> RestoreFindings? {
     let path = configuration.logDirectory
     let mark = BrokerConfiguration.restoreMark(in: path)
+    // `rm -r DIRECTORY/*` leaves hidden files, and none of them has records.
     let content = try bench.files.list(path).filter { name in
-      name != ".lock" && name != "lost+found" && !"\(path)/\(name)".hasPrefix(mark)
+      !name.hasPrefix(".") && name != "lost+found" && !"\(path)/\(name)".hasPrefix(mark)
     }
     if content.isEmpty || bench.files.exists(mark) { return nil }
     guard let own = try? LogDirectory(path: path, fileSystem: bench.files).properties(),

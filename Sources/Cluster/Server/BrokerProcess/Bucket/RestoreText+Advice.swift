@@ -85,7 +85,7 @@ extension RestoreText {
   func explanation(of refusal: RestoreRefusal) -> String {
     switch refusal {
     case .directoryNotEmpty(let path):
-      return "\(path) is not empty. A restore never replaces data: move it away first, with its hidden files"
+      return "\(path) is not empty. A restore never replaces data: move it away first"
     case .noBackup(let cluster?):
       return "the bucket has no backup of a cluster with the id \(cluster)"
     case .noBackup where command.values[.from] != nil:
