@@ -9,7 +9,8 @@ package struct CopiesSetAside: Error, CustomStringConvertible {
   package var description: String {
     let named = Text.list(places.map { "\($0.path) (broker \($0.broker))" }, limit: 10)
     return "the cluster at \(servers) has quarantined records, which may still have erased words: \(named). "
-      + "They go after streamsocial.stray.retention.ms. To end that sooner, delete such a folder of a disk. For the "
-      + "bucket, delete nothing, but lower the setting and restart the brokers. Then erase again"
+      + "They are deleted after streamsocial.stray.retention.ms. To erase sooner, export what you need from a local "
+      + "folder with `streamsocial log recover TOPIC --folder PATH`, and delete that folder; its broker can keep "
+      + "running. In a bucket, delete nothing, but lower the setting and restart the brokers. Then erase again"
   }
 }
