@@ -201,7 +201,7 @@ let mirrors: [Target] = part(
       "MirrorLinks",
       [
         "Primitives", "Machine", "Wire", "Records", "Settings", "Security", "WebTokens", "Metadata", "CommitLog",
-        "Controller", "Groups", "Peers", "Partitions", "Mirroring",
+        "Controller", "Groups", "Peers", "Partitions", "Mirroring", "LogStore", "Redundancy",
       ]),
   ])
 

@@ -27,6 +27,21 @@ import Testing
     #expect(open().ranges == [8..<12])
   }
 
+  @Test func aLossOfASourceIsInheritedOnceAndDoesNotReturnToIt() throws {
+    let source = open()
+    let mirror = open(broker: 1000)
+    for range in [loss(4, 5), loss(8, 9)] { try source.record(range) }
+    for entry in source.unacknowledged.reversed() { mirror.inherit(entry) }
+    #expect(mirror.unacknowledged.map(\.cause) == [.source, .source])
+
+    for entry in mirror.unacknowledged { source.inherit(entry) }
+    #expect(source.ranges == [4..<5, 8..<9])
+
+    try mirror.acknowledge(mirror.unacknowledged.map(\.version))
+    for entry in source.unacknowledged { mirror.inherit(entry) }
+    #expect(mirror.unacknowledged.isEmpty)
+  }
+
   @Test func suspectedRecordsAreLostOnlyIfTheLeaderLacksThem() throws {
     try open().suspect([loss(0, 10, .truncated)])
     let follower = open()

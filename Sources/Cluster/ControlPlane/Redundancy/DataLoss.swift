@@ -18,6 +18,8 @@ package struct DataLoss: WireStruct {
     case expired
     /// An unclean election chose a leader that may lack committed records. The range is empty, at that log's end.
     case election
+    /// A mirror's source had lost the records before they were copied.
+    case source
     /// The stored list of losses is corrupt, or a newer release has recorded the cause.
     case unknown
   }

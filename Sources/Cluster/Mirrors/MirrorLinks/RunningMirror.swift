@@ -1,8 +1,10 @@
 import Controller
+import LogStore
 import Metadata
 import Mirroring
 import Partitions
 import Primitives
+import Redundancy
 import Settings
 import Wire
 
@@ -17,6 +19,7 @@ final class RunningMirror {
   private let catalog: CatalogCopier
   private let access: AccessCopier
   private let offsets: OffsetCopier
+  private let losses: LossCopier
   private let orders: MirrorOrders
   /// The mirror's partitions that this broker leads, sorted.
   private var led: [HostedPartition] = []
@@ -46,6 +49,7 @@ final class RunningMirror {
     records = RecordCopier(host.partitions, link)
     catalog = CatalogCopier(data, link, host, mirror: definition.name)
     access = AccessCopier(host, link, mirror: definition.name)
+    losses = LossCopier(data, link)
     orders = MirrorOrders(host, mirror: definition.name)
     incompleteSince = data.loop.wallClock
     offsets = OffsetCopier(data, link, host, mirror: definition.name)
@@ -93,6 +97,7 @@ final class RunningMirror {
   func tick(at now: Instant) {
     guard definition.state != .promoted else { return }
     records.tick(at: now)
+    losses.tick(definition.state, led: led, records.copies, at: now)
     let isInContact = link.lastContact.map { now - $0 < .seconds(5) } ?? false
     waitingSince = isInContact && definition.state.isCopying && !waits.isEmpty ? waitingSince ?? now : nil
     withdrawCompleteness(at: now)
@@ -204,12 +209,18 @@ final class RunningMirror {
     return row
   }
 
+  private var noteOnLosses: String? {
+    let lost = data.storage.losses.unacknowledged.filter { $0.cause == .source && topicIDs[$0.topic] != nil }
+    return sentence("the source has reported data loss, which also affects this cluster", Set(lost.map(\.place)))
+  }
+
   private func details(_ copies: [TopicIDPartition: CopiedPartition], at now: Instant) -> MirrorDetails {
     var details = MirrorDetails()
     details.rightsAge = now.age(of: access.completeAt)
     if !hasWaitedTooLong { details.waits = waits }
     details.notes = offsets.notes + (isSteward ? access.notes : [])
     if isSteward, let note = access.noteOnUncheckedPasswords(definition) { details.notes.append(note) }
+    if isSteward, let note = noteOnLosses { details.notes.append(note) }
     // Every broker tells it, because a rejoin that misses it would keep withdrawn passwords.
     if !definition.state.isCopying {
       var legacy = MirrorLegacy()

@@ -10,7 +10,7 @@ import Wire
 /// This broker's connections to the source of one mirror, with the mirror's login.
 final class SourceLink {
   /// What a connection is for. Responses keep their order, so a long poll and a long list each need their own.
-  enum Purpose: Int { case leaders, records, catalog, access }
+  enum Purpose: Int { case leaders, records, catalog, access, losses }
 
   private struct Key: Hashable {
     let address: Address
@@ -33,7 +33,7 @@ final class SourceLink {
   private var connections: [Key: RemoteBroker] = [:]
   /// Where a question about metadata is under way.
   private var asked: Set<Key> = []
-  private var turns = [0, 0, 0, 0]
+  private var turns = [0, 0, 0, 0, 0]
   private var isClosed = false
   private(set) var lastContact: Instant?
   private var obstacle: String?

@@ -109,6 +109,21 @@ package final class LossLedger {
     seen = merged.seen
   }
 
+  /// Records a loss of a mirror's source once, even if it is acknowledged here, or returns through a reverse mirror.
+  package func inherit(_ original: DataLoss) {
+    // Brokers inherit entries in any order, so each entry needs an origin of its own.
+    let ownOrigin = original.version.origin.adding(clamping: original.version.sequence).subtracting(clamping: 1)
+    let isKnown = { (origin: Int64, last: Int64) in origin <= ownOrigin && ownOrigin < origin.adding(clamping: last) }
+    guard seen[ownOrigin] == nil, !seen.contains(where: { isKnown($0.key, $0.value) }) else { return }
+    var loss = original
+    loss.cause = .source
+    loss.broker = broker.rawValue
+    loss.version.origin = ownOrigin
+    loss.version.sequence = 1
+    seen[ownOrigin] = 1
+    entries[loss.name, default: []].append(loss)
+  }
+
   // MARK: Lost records that return from the backup
 
   /// The corrupt ranges that were given up, and that this replica has not got back. In ascending order.

@@ -20,7 +20,10 @@ extension Judgement {
       add("disk-hung", "the disk does not respond on broker\(hung.count == 1 ? "" : "s") \(Phrase.ids(hung))")
     }
     // After a suspected power failure or an unclean election, no file shows whether anything is missing.
-    let isCertain = losses.contains { !$0.isRepairing && !["power", "election"].contains($0.cause) }
+    let isCertain = losses.contains { loss in
+      let isSuspicion = ["power", "election"].contains(loss.cause) || (loss.cause == "source" && loss.count == 0)
+      return !loss.isRepairing && !isSuspicion
+    }
     if !lost.isEmpty { add("data-loss", "records \(isCertain ? "are" : "may be") lost (\(lost))") }
     if !corrupt.isEmpty { add("data-corrupt", "damaged records await repair (\(corrupt))") }
     return found

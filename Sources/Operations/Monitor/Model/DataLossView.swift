@@ -16,7 +16,7 @@ public struct DataLossView: Codable, Sendable, Equatable {
   public var lastOffset: Int64?
   /// How many offsets in that range are affected.
   public var count: Int64
-  /// `corrupt`, `truncated`, `journal`, `power`, `dropped`, `expired`, `election` or `unknown`.
+  /// `corrupt`, `truncated`, `journal`, `power`, `dropped`, `expired`, `election`, `source` or `unknown`.
   public var cause: String
   /// Whether a replica or the backup may still supply the records.
   public var isRepairing: Bool
