@@ -5,7 +5,8 @@ Each is a module with `add_options(parser)`, `measure(options, report)`, and `TI
 
 # For each name: its module, and what it measures.
 BENCHMARKS = {
-    "compare": ("compare", "start, memory, latency and throughput beside Apache Kafka, or of two builds"),
+    "one-broker": ("one_broker", "CPU time, latency and throughput of one broker beside a warm Apache Kafka"),
+    "compare": ("compare", "start, memory, latency and throughput of three brokers, or of two builds"),
     "failover": ("failover", "the recovery from a killed broker, beside Apache Kafka"),
     "silent-broker": ("silent_broker", "how long clients wait for a frozen broker"),
     "partitions": ("partitions", "the recovery with thousands of partitions"),

@@ -60,7 +60,7 @@ def build_programs() -> None:
 
 
 def store(words: list[str], version: str, report: Report) -> None:
-    if report.exit_code:
+    if report.exit_code and not report.is_partial:
         print("The run has failed, so its report was not stored.", file=sys.stderr)
         return
     stored = reports.of_run(words, version, describe_machine(), report)

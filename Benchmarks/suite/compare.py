@@ -16,7 +16,6 @@ import contextlib
 import functools
 import pathlib
 import statistics
-import subprocess
 import time
 
 from support.measurement.load import Generator
@@ -26,10 +25,11 @@ from support.measurement.report import Failure, Report, TimedOut
 
 from . import floor, jit
 from .clients.flood import java_producer
-from .engines import ENGINES, SYNC_SETTING, SYNC_VALUES, Engine, has_kafka, kafka_home, temporary_folder
+from .engines import ENGINES, SYNC_SETTING, SYNC_VALUES, Engine, has_kafka, is_in_memory, kafka_home, temporary_folder
 from .jit import Figures
 from .options import WRONG_USAGE, announce, between, some_of
 from .trial import JAVA_ROWS, LOADS, OVERLOADED_SECONDS, PROPERTIES, ROWS, Trial
+from .validity import SATURATED
 
 TINY = {"engines": "streamsocial", "seconds": 0.1}
 # If only the producer has a JIT. A producer that is not warm makes our brokers look slower, never quicker.
@@ -119,6 +119,8 @@ class Round:
         if found.get("overloaded"):
             reason = f"the load ended more than {OVERLOADED_SECONDS} s after its schedule"
             return self.note_overload(row, column, reason)
+        if found.get("saturated") and self.engine.has_jit:
+            self.report.notes.append(f"{column}, {row}: {SATURATED}.")
         for key, label in ROWS[row].items():
             figure = self.figures[column][key] = found[key.removeprefix(f"{row}_")]
             self.report.add(label, figure, column)
@@ -147,10 +149,6 @@ def ratios(engines: list[Engine]) -> dict[str, tuple[str, str]]:
         found[f"fsync / {name}, fsync"] = (first.column(True), other.column(True))
         found[f"no fsync / {name}, no fsync"] = (first.name, other.name)
     return found
-
-
-def is_in_memory(folder: pathlib.Path) -> bool:
-    return subprocess.check_output(["stat", "--file-system", "--format=%T", folder]).strip() in (b"tmpfs", b"ramfs")
 
 
 def measure(options: argparse.Namespace, report: Report) -> None:

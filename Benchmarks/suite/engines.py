@@ -14,6 +14,8 @@ from support.cluster import Cluster
 from support.paths import RELEASE
 from support.measurement.report import Failure
 
+from .jit import JVM_OPTION
+
 ENGINES = ("streamsocial", "kafka")
 PARTITIONS = 7
 # `up` tunes Apache Kafka for a quick failover and a small machine. These give it its own defaults back.
@@ -25,7 +27,7 @@ KAFKA_PROPERTIES = (
 )
 # Apache Kafka's default of 9 s would be most of its pause.
 SHORT_SESSION = ("broker.session.timeout.ms=1500", "broker.heartbeat.interval.ms=300")
-KAFKA_VARIABLES = {"KAFKA_HEAP_OPTS": "-Xmx1G -Xms1G", "KAFKA_JVM_PERFORMANCE_OPTS": ""}
+KAFKA_VARIABLES = {"KAFKA_HEAP_OPTS": "-Xmx1G -Xms1G", "KAFKA_JVM_PERFORMANCE_OPTS": "", "KAFKA_OPTS": JVM_OPTION}
 SYNC_SETTING = "log.flush.interval.messages"
 # Its value for brokers that sync before they acknowledge, and for those that do not.
 SYNC_VALUES = {True: "1", False: str(2**63 - 1)}
@@ -60,6 +62,10 @@ def operate(cluster: Cluster, *words: object) -> str:
 
 def ask(cluster: Cluster, *words: object) -> Any:
     return json.loads(operate(cluster, *words, "--output", "json"))
+
+
+def is_in_memory(folder: pathlib.Path) -> bool:
+    return subprocess.check_output(["stat", "--file-system", "--format=%T", folder]).strip() in (b"tmpfs", b"ramfs")
 
 
 def has_kafka() -> bool:

@@ -1,6 +1,6 @@
 """Puts the stored reports into the manual. A generated part stands between `<!-- figures: NAME -->` and `<!-- end -->`.
 
-NAME is a benchmark, `others` for the benchmarks without a part of their own, `headlines` or `projection`.
+NAME is a benchmark, `others` for the benchmarks without a part of their own, `comparison`, `headlines` or `projection`.
 """
 
 import pathlib
@@ -11,13 +11,22 @@ from support.measurement.report import table
 
 from . import projection
 from .reports import StoredReport
-from .validity import JIT_NOTE
+from .validity import JIT_NOTE, LOST, is_kafka
 
 PAGES = [ROOT / "README.md", ROOT / "docs/reference/benchmarks.md", ROOT / "docs/internals/growth.md"]
 PART = re.compile(r"^(<!-- figures: (\S+) -->\n).*?^(?=<!-- end -->$)", re.MULTILINE | re.DOTALL)
 
 MISSING = "not measured"
 
+# The README's comparison. For each of its rows, the row in a report of `one-broker`.
+COMPARISON = {
+    "**With fsync** (default of `up`), 10,000 records/s: CPU per record, µs": "steady-fsync: CPU per record, µs",
+    "End-to-end latency at that rate, p99, ms": "steady-fsync: end-to-end latency p99, ms",
+    "Produce at full speed, records/s": "full-fsync: produce, records/s",
+    "**Without fsync** (Kafka's default), 10,000 records/s: CPU per record, µs": "steady: CPU per record, µs",
+    "Produce at full speed without fsync, records/s": "full: produce, records/s",
+    "Consume at full speed, CPU per record, µs": "full: consume, CPU per record, µs",
+}
 # The README's table. For each of its rows, the row in a report of `compare`.
 HEADLINES = {
     "Produce latency, p50, ms: 10,000 events/s, 7 partitions": "gentle: latency p50, ms",
@@ -63,6 +72,24 @@ def headline(row: str, stored: list[StoredReport]) -> list[str]:
     return [*figures, f"release {run.release}{length}"]
 
 
+def compared(row: str, report: StoredReport) -> list[str]:
+    """Our figure, Apache Kafka's and the remark, or nothing if the report lacks one of the figures."""
+    cells = dict(zip(report.columns, report.rows.get(row, []), strict=False))
+    figures = [cell for column, cell in cells.items() if cell and (column == "StreamSocial" or is_kafka(column))]
+    return [*figures, cells.get("remark", "")] if len(figures) == 2 else []
+
+
+def comparison(stored: list[StoredReport]) -> str:
+    """Each row comes from the newest report that has it."""
+    runs = [one for one in reversed(stored) if one.benchmark == "one-broker"]
+    rows = {row: cells for run in runs for row in run.rows if (cells := compared(row, run))}
+    kafka = next((column for run in runs for column in run.columns if is_kafka(column)), "Apache Kafka")
+    lines = [(label, *rows.get(row, [MISSING, MISSING, ""])) for label, row in COMPARISON.items()]
+    lost = sum(LOST in remark for *_, remark in rows.values())
+    summary = f"Kafka has the better median in {lost} of the full report's {len(rows)} comparisons."
+    return table([("", "StreamSocial", kafka, ""), *lines]) + "\n\n" + summary
+
+
 def pause(benchmark: str, row: str, stored: list[StoredReport]) -> str:
     return next((one.rows[row][0] for one in stored if one.benchmark == benchmark and row in one.rows), MISSING)
 
@@ -87,6 +114,8 @@ def renewed(page: str, stored: list[StoredReport]) -> str:
     names = {part[2] for part in PART.finditer(page)}
 
     def content(name: str) -> str:
+        if name == "comparison":
+            return comparison(stored)
         if name == "headlines":
             return headlines(stored)
         if name == "projection":

@@ -18,11 +18,11 @@ import signal
 import statistics
 import subprocess
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 
 from support.cluster import Cluster
 from support.measurement.meter import Meter
-from support.measurement.report import WRONG_EVENTS, Failure, Report
+from support.measurement.report import Failure, Report
 from support.workloads.workers import configure_group
 
 from . import clients, jit
@@ -83,20 +83,11 @@ class Queue:
         print(*words, file=self.process.stdin, flush=True)
 
     def answer(self) -> str:
-        if self.process.stdout and (line := self.process.stdout.readline()):
-            return line
-        code = self.process.wait()
-        raise Failure(f"the client ended with {code}; see its message above", code if code == WRONG_EVENTS else 1)
+        return clients.next_line(self.process)
 
 
-@contextlib.contextmanager
-def started(client: str, cluster: Cluster) -> Iterator["subprocess.Popen[str]"]:
-    words = [*clients.command(client, "workers"), cluster.bootstrap]
-    with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
-        try:
-            yield process
-        finally:
-            process.kill()
+def started(client: str, cluster: Cluster) -> contextlib.AbstractContextManager[subprocess.Popen[str]]:
+    return clients.started([*clients.command(client, "workers"), cluster.bootstrap])
 
 
 def rates(engine: Engine, cluster: Cluster, client: str, options: argparse.Namespace, report: Report) -> Figures:

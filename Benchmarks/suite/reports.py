@@ -28,6 +28,8 @@ class StoredReport:
     columns: list[str]
     rows: dict[str, list[str]]
     notes: list[str]
+    # See `Report.tail_seconds`.
+    tail_seconds: float = 0
 
     @property
     def benchmark(self) -> str:
@@ -76,6 +78,7 @@ def of_run(words: list[str], version: str, machine: str, report: Report) -> Stor
         columns=list(heads[1:]),
         rows={name: cells for name, *cells in lines},
         notes=list(report.notes),
+        tail_seconds=report.tail_seconds,
     )
 
 

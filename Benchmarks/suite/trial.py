@@ -9,7 +9,7 @@ import time
 from support.cluster import Cluster, CommandFailed
 from support.protocol.frames import array, string
 from support.measurement.load import Generator
-from support.measurement.meter import Meter
+from support.measurement.meter import Meter, idle_seconds
 from support.measurement.report import TIMED_OUT, Failure, TimedOut
 from support.waiting import until
 
@@ -98,6 +98,8 @@ JAVA_ROWS = ("wide-java",)
 TRANSACTORS = 32
 # If a load ends this long after its schedule, the brokers have not kept up: they have served a lower rate.
 OVERLOADED_SECONDS = 1
+# With fewer idle cores, the brokers and the clients mostly wait for each other's CPU time.
+SATURATED_IDLE_CORES = 0.2
 REQUEST_TIMED_OUT = 7
 INCREMENTAL_ALTER_CONFIGS = 44
 
@@ -193,11 +195,12 @@ class Trial:
             if load.partitions > PARTITIONS:
                 # The brokers finish creating the logs, and the groups find their offsets.
                 rest(2)
-            began, before = time.monotonic(), self.meter.processor_seconds()
+            began, before, idle = time.monotonic(), self.meter.processor_seconds(), idle_seconds()
             written = write()
             for member in members:
                 self.generator.result(member)
             between, span = self.meter.processor_seconds(), time.monotonic() - began
+            idle_cores = (idle_seconds() - idle) / span
         measured = round(written["events"])
         self.generator.run("read", self.cluster.bootstrap, topic, load.partitions + measured, load.event_bytes)
         write_cpu, read_cpu = between - before, self.meter.processor_seconds() - between
@@ -208,6 +211,7 @@ class Trial:
         return written | {
             "cores": write_cpu / span,
             "overloaded": int(load.has_schedule and span > seconds + OVERLOADED_SECONDS and not Pace.is_tiny),
+            "saturated": int(idle_cores < SATURATED_IDLE_CORES),
             "megabytes": megabytes,
             "megabytes_per_second": gigabytes * 1000 / written["seconds"],
             "events_per_second": measured / written["seconds"],

@@ -9,6 +9,8 @@ from .reports import StoredReport
 CHECKPOINT_SECONDS = 60
 TAIL_LATENCY = re.compile(r"\bp9\d")
 JIT_NOTE = re.compile(r"(.*): after \d+ s, the JIT had (NOT )?settled")
+SATURATED = "the machine was saturated"
+LOST = "**Kafka wins**"
 
 
 def jit_verdicts(report: StoredReport, column: str, row: str) -> list[bool]:
@@ -26,15 +28,15 @@ def kafka_columns(report: StoredReport) -> set[int]:
     found: set[int] = set()
     for index, column in enumerate(report.columns):
         is_range = column in ("least", "most") and index - 1 in found
-        if "kafka" in column.lower() or is_range or (column == "ratio" and found):
+        if "kafka" in column.lower() or is_range or (column in ("ratio", "remark") and found):
             found.add(index)
     return found
 
 
 def row_problem(report: StoredReport, row: str) -> str | None:
     """Why none of the row's figures may be published."""
-    if TAIL_LATENCY.search(row) and report.seconds <= CHECKPOINT_SECONDS:
-        return f"tail latency needs --seconds or --duration above {CHECKPOINT_SECONDS}"
+    if TAIL_LATENCY.search(row) and (report.tail_seconds or report.seconds) <= CHECKPOINT_SECONDS:
+        return f"tail latency needs a run of more than {CHECKPOINT_SECONDS} s"
     if any(False in jit_verdicts(report, column, row) for column in report.columns if not is_kafka(column)):
         return "the Java client's JIT had not settled"
     return None
@@ -45,6 +47,8 @@ def kafka_problem(report: StoredReport, row: str) -> str | None:
     for column, cell in zip(report.columns, report.rows[row], strict=True):
         if cell and is_kafka(column) and set(jit_verdicts(report, column, row)) != {True}:
             return "Apache Kafka's JIT is not known to have settled"
+        if cell and f"{column}, {row.partition(':')[0]}: {SATURATED}." in report.notes:
+            return SATURATED
     return None
 
 

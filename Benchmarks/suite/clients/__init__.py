@@ -1,15 +1,18 @@
 """The programs in this folder, which do the same with Apache Kafka's Java client and with librdkafka."""
 
 import argparse
+import contextlib
 import pathlib
+import subprocess
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 
 from support.measurement.meter import OtherWork, describe_machine
 from support.paths import RELEASE
-from support.measurement.report import Report
+from support.measurement.report import WRONG_EVENTS, Failure, Report
 
 from ..engines import ENGINES, Engine, kafka_home
+from ..jit import JVM_OPTION
 from ..options import some_of
 
 CLIENTS = ("java", "librdkafka")
@@ -17,15 +20,34 @@ HERE = pathlib.Path(__file__).resolve().parent
 TINY = {"engines": "streamsocial", "clients": "librdkafka"}
 
 
-def java(source: str) -> list[str]:
+def java(source: str, *libraries: str) -> list[str]:
     # Without a logger among its jars, the client prints no log.
-    jars = (jar for name in ("kafka-clients", "slf4j-api") for jar in kafka_home().glob(f"libs/{name}-*.jar"))
-    return ["java", "-XX:+UseSerialGC", "-Xmx512M", "-cp", ":".join(map(str, jars)), str(HERE / source)]
+    names = ("kafka-clients", "slf4j-api", *libraries)
+    jars = (jar for name in names for jar in kafka_home().glob(f"libs/{name}-*.jar"))
+    return ["java", "-XX:+UseSerialGC", "-Xmx512M", JVM_OPTION, "-cp", ":".join(map(str, jars)), str(HERE / source)]
 
 
 def command(client: str, name: str) -> list[str]:
     """Runs Name.java or name.py."""
     return java(f"{name.title()}.java") if client == "java" else [sys.executable, str(HERE / f"{name}.py")]
+
+
+@contextlib.contextmanager
+def started(words: list[str]) -> Iterator[subprocess.Popen[str]]:
+    with subprocess.Popen(words, stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as process:
+        try:
+            yield process
+        finally:
+            process.kill()
+            # A client that has failed may have left a line unread.
+            process.communicate()
+
+
+def next_line(process: subprocess.Popen[str]) -> str:
+    if process.stdout and (line := process.stdout.readline()):
+        return str(line)
+    code = process.wait()
+    raise Failure(f"the client ended with {code}; see its message above", code if code == WRONG_EVENTS else 1)
 
 
 def add_options(parser: argparse.ArgumentParser, default: tuple[str, ...] = CLIENTS) -> None:

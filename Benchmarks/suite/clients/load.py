@@ -32,8 +32,10 @@ def start(number: int) -> confluent_kafka.Producer:
 
 
 def run(end: float, producer: confluent_kafka.Producer, number: int) -> tuple[int, float]:
-    commits, longest = 0, 0.0
-    while (began := time.monotonic()) < end:
+    """Its first and its last transaction do not count: one precedes the run, and one ends after it."""
+    commits, longest, now = 0, 0.0, 0.0
+    while now <= end:
+        began = time.monotonic()
         commit(producer, number)
         now = time.monotonic()
         commits, longest = commits + (now <= end), max(longest, now - began)

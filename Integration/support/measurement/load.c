@@ -2,21 +2,26 @@
 //
 //   load create SERVERS TOPIC
 //       Waits until the brokers have created the topic, and all its replicas are in sync.
-//   load write SERVERS TOPIC EVENTS BYTES RATE [PROPERTY=VALUE]...
+//   load write SERVERS TOPIC EVENTS BYTES RATE
 //       Writes the events to a new topic, RATE of them a second. With 0, as fast as the brokers take them.
-//       With the property stop.after.ms it leaves out the events that it has not sent by then.
-//   load write-on-cue SERVERS TOPIC EVENTS BYTES RATE [PROPERTY=VALUE]...
+//   load write-on-cue SERVERS TOPIC EVENTS BYTES RATE
 //       The same, but after the first event of each partition it prints a line, and waits for the end of its input.
 //   load read SERVERS TOPIC EVENTS BYTES
-//       Checks that the topic has exactly these events, in order.
+//       Checks that the topic has exactly these events, in order. Its time counts from the first event.
 //   load follow SERVERS TOPIC EVENTS BYTES GROUP
 //       Joins the group, and prints a line when it has its partitions. Then checks the events while they are written.
 //   load transact SERVERS TOPIC PRODUCERS BYTES MILLISECONDS
 //       Prints a line when the producers are ready, and waits for the end of its input. Then each commits transactions
 //       with events in two partitions.
 //
+// Further arguments are PROPERTY=VALUE, for librdkafka or for this program:
+//   stop.after.ms    `write` leaves out the events that it has not sent by then.
+//   follow.group     `write` also consumes its events in this group, and reports the end-to-end latency.
+//   start.offset     `read` skips this many older events in each partition.
+//   replicas         The topic's replication factor (3).
+//
 // The number of an event determines its partition, its offset and its bytes. So `read` needs no list from `write`.
-// The brokers must create topics by themselves, with three replicas.
+// The topic must exist, or the brokers must create it by themselves.
 // Exit codes: 0, 1 for an error, 2 for a wrong command line, 3 if the brokers were too slow, 11 if the topic does not
 // have what was written.
 #include <librdkafka/rdkafka.h>
@@ -30,14 +35,19 @@
 #include <time.h>
 
 enum { FAILED = 1, WRONG_USAGE = 2, TIMED_OUT = 3, WRONG_EVENTS = 11 };
-enum { REPLICAS = 3, PATIENCE_MS = 60000, MILLISECOND = 1000000, SECOND = 1000000000 };
+enum { PATIENCE_MS = 60000, MILLISECOND = 1000000, SECOND = 1000000000 };
 
 static const char *topic_name;
-static int partitions;
+static _Atomic int partitions;
 static _Atomic long event_count;
 static long event_bytes;
 /// Nanoseconds for each event: first when it is due, and after its acknowledgement how long that took.
 static int64_t *times;
+/// With follow.group: when the consumer got each event.
+static int64_t *arrivals;
+static _Atomic long followed_count;
+static const char *follow_group;
+static long replicas = 3, start_offset = RD_KAFKA_OFFSET_BEGINNING, stop_after_ms;
 
 static _Noreturn __attribute__((format(printf, 2, 3))) void fail(int code, const char *format, ...) {
   va_list values;
@@ -106,13 +116,15 @@ static rd_kafka_topic_t *await_topic(rd_kafka_t *client) {
   for (int64_t end = now() + (int64_t)PATIENCE_MS * MILLISECOND; now() < end; sleep_until(now() + 20 * MILLISECOND)) {
     const rd_kafka_metadata_t *metadata;
     if (rd_kafka_metadata(client, false, topic, &metadata, 1000)) continue;
-    partitions = metadata->topic_cnt == 1 ? metadata->topics->partition_cnt : 0;
+    int count = metadata->topic_cnt == 1 ? metadata->topics->partition_cnt : 0;
     int whole = 0;
-    for (int index = 0; index < partitions; index++) whole += metadata->topics->partitions[index].isr_cnt == REPLICAS;
+    for (int index = 0; index < count; index++) whole += metadata->topics->partitions[index].isr_cnt == replicas;
     rd_kafka_metadata_destroy(metadata);
-    if (whole > 0 && whole == partitions) return topic;
+    if (whole == 0 || whole < count) continue;
+    partitions = count;
+    return topic;
   }
-  fail(TIMED_OUT, "topic %s did not get %d replicas in sync within %d s", topic_name, REPLICAS, PATIENCE_MS / 1000);
+  fail(TIMED_OUT, "topic %s did not get %ld replicas in sync within %d s", topic_name, replicas, PATIENCE_MS / 1000);
 }
 
 // Writing
@@ -151,15 +163,23 @@ static int compare_times(const void *left, const void *right) {
   return (difference > 0) - (difference < 0);
 }
 
-static void print_latencies(int64_t *latencies, long count) {
+static void print_latencies(const char *prefix, int64_t *latencies, long count) {
   qsort(latencies, count, sizeof *latencies, compare_times);
-  printf(", \"p50_ms\": %.3f, \"p99_ms\": %.3f, \"p999_ms\": %.3f", (double)latencies[count / 2] / MILLISECOND,
-         (double)latencies[count * 99 / 100] / MILLISECOND, (double)latencies[count * 999 / 1000] / MILLISECOND);
+  printf(", \"%sp50_ms\": %.3f", prefix, (double)latencies[count / 2] / MILLISECOND);
+  printf(", \"%sp99_ms\": %.3f", prefix, (double)latencies[count * 99 / 100] / MILLISECOND);
+  printf(", \"%sp999_ms\": %.3f", prefix, (double)latencies[count * 999 / 1000] / MILLISECOND);
 }
+
+static int64_t due_time(int64_t began, long index, long rate) {
+  return rate == 0 ? began : began + index * 1000 / rate * MILLISECOND;
+}
+
+static void *follow_events(void *settings);
 
 /// Events are due at whole milliseconds of a fixed schedule, and latency counts from then. So a stall of the brokers or
 /// of this program counts for every event that it delays, and not only for those that were under way.
-static void write_events(rd_kafka_conf_t *settings, long rate, long most_ms, bool has_cue) {
+static void write_events(rd_kafka_conf_t *settings, long rate, bool has_cue) {
+  rd_kafka_conf_t *consumer_settings = rd_kafka_conf_dup(settings);
   rd_kafka_conf_set_dr_msg_cb(settings, note_acknowledgement);
   rd_kafka_t *client = new_client(RD_KAFKA_PRODUCER, settings);
   rd_kafka_topic_t *topic = await_topic(client);
@@ -170,21 +190,32 @@ static void write_events(rd_kafka_conf_t *settings, long rate, long most_ms, boo
   long first = partitions < event_count ? partitions : event_count;
   for (long number = 0; number < first; number++) send_event(topic, event, number, now());
   while (acknowledged < first) rd_kafka_poll(client, 1);
+  pthread_t follower;
+  if (follow_group) {
+    arrivals = allocate(event_count * sizeof *arrivals);
+    if (pthread_create(&follower, NULL, follow_events, consumer_settings)) fail(FAILED, "cannot start a thread");
+    while (followed_count < first) sleep_until(now() + MILLISECOND);
+  }
   if (has_cue) await_cue();
 
   pthread_t listener;
   if (pthread_create(&listener, NULL, await_acknowledgements, client)) fail(FAILED, "cannot start a thread");
   int64_t began = now();
   for (long number = first; number < event_count; number++) {
-    int64_t due = rate == 0 ? began : began + (number - first) * 1000 / rate * MILLISECOND;
+    int64_t due = due_time(began, number - first, rate);
     sleep_until(due);
-    if (most_ms > 0 && now() - began > most_ms * MILLISECOND) event_count = number + 1;
+    if (stop_after_ms > 0 && now() - began > stop_after_ms * MILLISECOND) event_count = number + 1;
     send_event(topic, event, number, due);
   }
   pthread_join(listener, NULL);
 
   printf("{\"seconds\": %.6f, \"events\": %ld", (double)(now() - began) / SECOND, event_count - first);
-  if (rate > 0 && event_count > first) print_latencies(times + first, event_count - first);
+  if (rate > 0 && event_count > first) print_latencies("", times + first, event_count - first);
+  if (follow_group && event_count > first) {
+    pthread_join(follower, NULL);
+    for (long number = first; number < event_count; number++) arrivals[number] -= due_time(began, number - first, rate);
+    print_latencies("end_to_end_", arrivals + first, event_count - first);
+  }
   puts("}");
 }
 
@@ -212,15 +243,17 @@ static void read_events(rd_kafka_conf_t *settings) {
   long *next_numbers = allocate(partitions * sizeof *next_numbers);
   for (int partition = 0; partition < partitions; partition++) {
     next_numbers[partition] = partition;
-    if (rd_kafka_consume_start_queue(topic, partition, RD_KAFKA_OFFSET_BEGINNING, queue)) {
+    if (rd_kafka_consume_start_queue(topic, partition, start_offset, queue)) {
       fail(FAILED, "cannot read %s: %s", topic_name, rd_kafka_err2str(rd_kafka_last_error()));
     }
   }
 
   long found = 0;
+  int64_t began = 0;
   for (int ended = 0; ended < partitions;) {
     rd_kafka_message_t *message = rd_kafka_consume_queue(queue, PATIENCE_MS);
     if (!message) fail(TIMED_OUT, "nothing of %s arrived for %d s", topic_name, PATIENCE_MS / 1000);
+    if (!began) began = now();
     if (message->err == RD_KAFKA_RESP_ERR__PARTITION_EOF) {
       ended++;
     } else if (message->err) {
@@ -233,12 +266,12 @@ static void read_events(rd_kafka_conf_t *settings) {
     rd_kafka_message_destroy(message);
   }
   if (found < event_count) fail(WRONG_EVENTS, "%s has only %ld of %ld events", topic_name, found, event_count);
-  printf("{\"events\": %ld}\n", found);
+  printf("{\"seconds\": %.6f, \"events\": %ld}\n", (double)(now() - began) / SECOND, found);
 }
 
 /// A consumer with librdkafka's default settings, as an application has it.
-static void follow_events(rd_kafka_conf_t *settings, const char *group) {
-  set(settings, "group.id", group);
+static void *follow_events(void *settings) {
+  set(settings, "group.id", follow_group);
   set(settings, "auto.offset.reset", "earliest");
   rd_kafka_t *client = new_client(RD_KAFKA_CONSUMER, settings);
   await_topic(client);
@@ -250,9 +283,10 @@ static void follow_events(rd_kafka_conf_t *settings, const char *group) {
   long *next_numbers = allocate(partitions * sizeof *next_numbers);
   for (int partition = 0; partition < partitions; partition++) next_numbers[partition] = partition;
 
-  bool is_ready = false;
+  // Beside a writer, it is the writer that announces readiness.
+  bool is_ready = arrivals != NULL;
   int64_t last_news = now();
-  for (long found = 0; found < event_count;) {
+  while (followed_count < event_count) {
     rd_kafka_message_t *message = rd_kafka_consumer_poll(client, 100);
     rd_kafka_topic_partition_list_t *assigned;
     if (!is_ready && !rd_kafka_assignment(client, &assigned)) {
@@ -261,16 +295,17 @@ static void follow_events(rd_kafka_conf_t *settings, const char *group) {
     }
     if (!message) {
       if (now() - last_news < (int64_t)PATIENCE_MS * MILLISECOND) continue;
-      fail(TIMED_OUT, "group %s got nothing of %s for %d s", group, topic_name, PATIENCE_MS / 1000);
+      fail(TIMED_OUT, "group %s got nothing of %s for %d s", follow_group, topic_name, PATIENCE_MS / 1000);
     }
     if (message->err) fail(exit_code(message->err), "cannot read %s: %s", topic_name, rd_kafka_message_errstr(message));
     check_event(message, next_numbers[message->partition], expected);
-    next_numbers[message->partition] += partitions;
-    found++;
     last_news = now();
+    if (arrivals) arrivals[next_numbers[message->partition]] = last_news;
+    next_numbers[message->partition] += partitions;
+    followed_count++;
     rd_kafka_message_destroy(message);
   }
-  printf("{\"events\": %ld}\n", event_count);
+  return NULL;
 }
 
 // Transactions
@@ -356,13 +391,30 @@ static long number_from(const char *text, long least) {
   return number;
 }
 
+static void set_property(rd_kafka_conf_t *settings, char *property) {
+  char *value = strchr(property, '=');
+  if (!value) fail(WRONG_USAGE, "%s is not PROPERTY=VALUE", property);
+  *value++ = 0;
+  if (!strcmp(property, "stop.after.ms")) {
+    stop_after_ms = number_from(value, 1);
+  } else if (!strcmp(property, "follow.group")) {
+    follow_group = value;
+  } else if (!strcmp(property, "start.offset")) {
+    start_offset = number_from(value, 0);
+  } else if (!strcmp(property, "replicas")) {
+    replicas = number_from(value, 1);
+  } else {
+    set(settings, property, value);
+  }
+}
+
 int main(int count, char **words) {
-  bool creates = count == 4 && !strcmp(words[1], "create");
+  bool creates = count >= 4 && !strcmp(words[1], "create");
   bool has_cue = count >= 7 && !strcmp(words[1], "write-on-cue");
   bool writes = has_cue || (count >= 7 && !strcmp(words[1], "write"));
-  bool reads = count == 6 && !strcmp(words[1], "read");
-  bool follows = count == 7 && !strcmp(words[1], "follow");
-  bool transacts = count == 7 && !strcmp(words[1], "transact");
+  bool reads = count >= 6 && !strcmp(words[1], "read");
+  bool follows = count >= 7 && !strcmp(words[1], "follow");
+  bool transacts = count >= 7 && !strcmp(words[1], "transact");
   if (!creates && !writes && !reads && !follows && !transacts) {
     fail(WRONG_USAGE, "wrong arguments; the first lines of load.c describe them");
   }
@@ -375,27 +427,22 @@ int main(int count, char **words) {
   rd_kafka_conf_t *settings = rd_kafka_conf_new();
   set(settings, "bootstrap.servers", words[2]);
   set(settings, "log_level", "2");
+  if (writes) {
+    set(settings, "acks", "all");
+    set(settings, "enable.idempotence", "true");
+    set(settings, "message.timeout.ms", "60000");
+  }
+  for (int index = creates ? 4 : reads ? 6 : 7; index < count; index++) set_property(settings, words[index]);
+
   if (creates) {
     await_topic(new_client(RD_KAFKA_PRODUCER, settings));
     printf("{\"partitions\": %d}\n", partitions);
   } else if (writes) {
-    set(settings, "acks", "all");
-    set(settings, "enable.idempotence", "true");
-    set(settings, "message.timeout.ms", "60000");
-    long most_ms = 0;
-    for (int index = 7; index < count; index++) {
-      char *equals = strchr(words[index], '=');
-      if (!equals) fail(WRONG_USAGE, "%s is not PROPERTY=VALUE", words[index]);
-      *equals = 0;
-      if (!strcmp(words[index], "stop.after.ms")) {
-        most_ms = number_from(equals + 1, 1);
-      } else {
-        set(settings, words[index], equals + 1);
-      }
-    }
-    write_events(settings, number_from(words[6], 0), most_ms, has_cue);
+    write_events(settings, number_from(words[6], 0), has_cue);
   } else if (follows) {
-    follow_events(settings, words[6]);
+    follow_group = words[6];
+    follow_events(settings);
+    printf("{\"events\": %ld}\n", event_count);
   } else if (transacts) {
     run_transactors(settings, number_from(words[4], 1), number_from(words[6], 0));
   } else {

@@ -92,6 +92,11 @@ class OtherWork:
         return (user + nice + system + irq + softirq + steal) / TICKS_PER_SECOND - seconds_with_children(os.getpid())
 
 
+def idle_seconds() -> float:
+    """Summed over all cores. Waiting for the disk counts as idle."""
+    return sum(map(int, pathlib.Path("/proc/stat").read_text().split()[4:6])) / TICKS_PER_SECOND
+
+
 def describe_machine() -> str:
     model = re.search(r"^model name\s*: (.*)$", pathlib.Path("/proc/cpuinfo").read_text(), re.MULTILINE)
     gibibytes = os.sysconf("SC_PHYS_PAGES") * os.sysconf("SC_PAGE_SIZE") / 2**30

@@ -60,10 +60,16 @@ class Report:
         self.has_ratio = False
         # Further ratios. For each head: the names of the two columns.
         self.ratios: dict[str, tuple[str, str]] = {}
+        # The last column, by row.
+        self.remarks: dict[str, str] = {}
+        # The length of the runs that tail latency comes from, if it differs from that of the other runs.
+        self.tail_seconds = 0.0
         # For a benchmark whose JSON has a form of its own.
         self.document: dict[str, Any] | None = None
         # For a wrong result that leaves the figures worth printing.
         self.exit_code = 0
+        # Whether the failed part was left out, so that the figures are valid despite `exit_code`.
+        self.is_partial = False
 
     def add(
         self,
@@ -111,6 +117,8 @@ class Report:
         for head, (dividend, divisor) in (first | self.ratios).items():
             pairs = ((row.medians.get(dividend), row.medians.get(divisor)) for row in rows)
             columns.append([head, *(rounded(one / other) if one and other else "" for one, other in pairs)])
+        if any(self.remarks.values()):
+            columns.append(["remark", *(self.remarks.get(name, "") for name in self.rows)])
         if with_limits and any(row.limit for row in rows):
             columns.append(["limit", *(row.limit for row in rows)])
         return list(zip(*columns, strict=True))

@@ -127,12 +127,25 @@ def test_missing_surplus_and_repeated_events_are_noticed(generator, cluster, top
         return str(failure.value)
 
     generator.run("write", cluster.bootstrap, topic, 30, 100, 0)
-    assert generator.run("read", cluster.bootstrap, topic, 30, 100) == {"events": 30}
+    assert generator.run("read", cluster.bootstrap, topic, 30, 100)["events"] == 30
     assert "only 30 of 31 events" in complaint(31, 100)
     assert "not written there" in complaint(29, 100)
     assert "not written there" in complaint(30, 99)
     generator.run("write", cluster.bootstrap, topic, 1, 100, 0)
     assert f"offset 10 of {topic}-0" in complaint(31, 100)
+
+
+def test_a_reader_skips_older_events_and_still_notices_surplus_ones(generator, cluster, topic):
+    generator.run("write", cluster.bootstrap, topic, 30, 100, 0)
+    generator.run("write", cluster.bootstrap, topic, 60, 100, 0)
+    assert generator.run("read", cluster.bootstrap, topic, 60, 100, "start.offset=10")["events"] == 60
+    with pytest.raises(Failure, match="not written there"):
+        generator.run("read", cluster.bootstrap, topic, 60, 100, "start.offset=9")
+
+
+def test_end_to_end_latency_includes_the_time_in_the_producer(generator, cluster, topic):
+    found = generator.run("write", cluster.bootstrap, topic, 6, 100, 10**6, "linger.ms=200", f"follow.group={topic}")
+    assert 200 <= found["end_to_end_p50_ms"] <= found["end_to_end_p99_ms"] < 60_000
 
 
 def test_a_stall_counts_for_the_events_that_were_not_sent_in_time(generator, cluster, topic):

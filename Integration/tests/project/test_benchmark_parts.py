@@ -21,7 +21,8 @@ pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 def test_the_older_commands_and_the_manual_have_all_benchmarks():
     page = (ROOT / "docs/reference/benchmarks.md").read_text()
     assert [name for name in BENCHMARKS if f"scripts/benchmark {name}" not in page] == []
-    for name in BENCHMARKS.keys() - {"million", "sinks", "scale", "notifications", "posts", "reads", "queues"}:
+    newer = {"million", "sinks", "scale", "notifications", "posts", "reads", "queues", "one-broker"}
+    for name in BENCHMARKS.keys() - newer:
         command = ROOT / "Benchmarks" / name.replace("failover", "run")
         assert subprocess.check_output([command, "--help"], text=True).startswith(f"usage: scripts/benchmark {name}")
 

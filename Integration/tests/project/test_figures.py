@@ -105,6 +105,12 @@ def test_a_comparison_needs_a_settled_jvm_in_every_round(rounds: list[bool]) -> 
         assert (valid.columns, valid.rows, valid.notes) == (["StreamSocial"], {"idle: memory, MB": ["80"]}, [])
 
 
+def test_a_comparison_on_a_saturated_machine_is_not_published() -> None:
+    report = run("compare", {"StreamSocial": 80, "Apache Kafka 4.3": 800})
+    report.notes.extend([jit_note("Apache Kafka 4.3, idle", True), f"Apache Kafka 4.3, idle: {validity.SATURATED}."])
+    assert check.run([report], "0.5", []) == 1 and validity.publishable(report).columns == ["StreamSocial"]
+
+
 def test_an_unsettled_java_client_invalidates_our_figure_too() -> None:
     report = run("compare", {"StreamSocial": 80})
     report.notes.append(jit_note("StreamSocial, idle", False))
