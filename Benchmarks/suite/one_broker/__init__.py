@@ -52,7 +52,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     add("--seconds", type=between(0.1, 30, float), default=3, help="about, for each run (%(default)s)")
     tail = f"for each run of {TAIL_LOAD} (%(default)s)"
     add("--tail-seconds", type=between(0.1, 3600, float), default=CHECKPOINT_SECONDS + 1, metavar="SECONDS", help=tail)
-    add("--warm-up", type=limit, default=300, metavar="SECONDS", help="at most, for all loads (%(default)s)")
+    add("--warm-up", type=limit, default=240, metavar="SECONDS", help="at most, for all loads (%(default)s)")
     add("--time-limit", type=limit, default=920, metavar="SECONDS", help="repeat no round after this (%(default)s)")
 
 

@@ -28,7 +28,7 @@ from .runs import Run, Usage
 
 RECORD_BYTES = 300
 # At full speed, both engines get the same number of records: this many for each of --seconds.
-FULL_RECORDS, PERF_TEST_RECORDS, SHARE_RECORDS = 200_000, 120_000, 120_000
+FULL_RECORDS, PERF_TEST_RECORDS, SHARE_RECORDS = 200_000, 120_000, 500
 TAIL_LOAD = "steady-fsync"
 
 
@@ -138,10 +138,10 @@ class Driver:
 
     def share_group(self, broker: Broker, seconds: float) -> Run:
         if broker not in self.queues:
-            topic = broker.create_topic()
+            topic = broker.create_topic(1)
             broker.configure(GROUP, topic, "share.auto.offset.reset", "earliest")
             process = self.stack.enter_context(started([*clients.command("librdkafka", "workers"), broker.plaintext]))
-            self.queues[broker] = Queue(process, topic, 1, "together", seconds)
+            self.queues[broker] = Queue(process, topic, 1, "alone", seconds)
             self.queues[broker].run()
         run, count, queue = Run(), round(SHARE_RECORDS * seconds), self.queues[broker]
         broker.await_durability(queue.topic)

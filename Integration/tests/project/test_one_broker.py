@@ -47,10 +47,15 @@ def test_the_engines_alternate_and_an_unsettled_round_is_replaced():
 
 def test_a_load_that_never_settles_ends_at_the_time_limit_and_is_not_compared():
     calls, _, stored = measured(lambda load, stage: 0.5 if load == "steady" else 0.01, limit=50)
-    assert len(calls) == 50 and check.run([stored], "0.6", []) == 1
+    assert 48 < len(calls) <= 50 and check.run([stored], "0.6", []) == 1
     valid = validity.publishable(stored)
     assert pages.compared(f"steady: {CPU}", valid) == [] and pages.compared(f"long: {CPU}", valid)
-    assert any("`long` has only 2" in note for note in valid.notes)
+    assert any("`long` completed 2 of 3" in note for note in valid.notes)
+
+
+def test_a_load_that_never_settles_leaves_time_to_repeat_the_long_one():
+    stored = measured(lambda load, stage: 0.5 if load == "steady" or stage == "round 1" else 0.01, limit=50)[2]
+    assert pages.compared(f"long: {CPU}", validity.publishable(stored))
 
 
 @pytest.mark.parametrize("failing_stage", [WARM_UP, "round 2"])
