@@ -23,20 +23,43 @@ extension FeedReader {
   }
 }
 
+extension SearchView {
+  private static let maximumReread = 2000
+
+  /// The matches after the first `passed` ones of a page. It reads from the page's start again, because otherwise a
+  /// few hidden matches would renew the budget, and the cursor would reveal them.
+  fileprivate func hits(below last: SearchHit?, passed: Int, since start: SearchPosition?, count: Int)
+    throws(DatabaseError) -> (hits: [SearchHit], cursor: SearchPosition?)
+  {
+    if let last, passed <= Self.maximumReread {
+      let found = try hits(before: start, count: passed + count)
+      let unseen: [SearchHit] = found.hits.sorted(by: >).prefix(passed + count).filter { $0 < last }
+      // Otherwise new posts have displaced some.
+      if unseen.count >= count || found.hits.count < passed + count { return (unseen, found.cursor) }
+    }
+    return try hits(before: last?.position ?? start, count: count)
+  }
+}
+
 extension Feed {
   fileprivate func page(of matches: SearchView, with letters: OwnLetters, limit: Int, before: SearchPosition?)
     throws(DatabaseError) -> SearchPage
   {
     var cursor: SearchPosition?
+    var passed = 0
     let list = Merge<SearchHit>(count: limit + 5) { _, last, count throws(DatabaseError) in
-      let found = try matches.hits(before: last?.position ?? before, count: count)
+      let found = try matches.hits(below: last, passed: passed, since: before, count: count)
+      passed += count
       cursor = found.cursor
       return found.hits
     }
+    var lastShown = SearchPosition.first
     var page = try SearchPage.filled(to: limit, from: list, position: \.position) { hits throws(DatabaseError) in
-      try show(zip(hits, facts(of: hits, matches)).map { letters.areIn($0.post?.text ?? "") ? $1 : nil })
+      let posts = try show(zip(hits, facts(of: hits, matches)).map { letters.areIn($0.post?.text ?? "") ? $1 : nil })
+      if let index = posts.lastIndex(where: { $0 != nil }) { lastShown = hits[index].position }
+      return posts
     }
-    if page.next == nil { page.next = cursor }
+    if page.next == nil, let cursor { page.next = min(cursor, lastShown) }
     return try counted(page)
   }
 
