@@ -77,7 +77,11 @@ extension Outbox {
     #expect(outcome(500, nil) == .failed)
     #expect(outcome(504, nil) == .overloaded)
     #expect(outcome(503, "10") == .throttled(milliseconds: 10_000))
-    #expect(outcome(429, "Sun, 06 Nov 1994 08:49:37 GMT") == .throttled(milliseconds: 7000))
+    for header in [
+      "Sun, 06 Nov 1994 08:49:37 GMT", "Sunday, 06-Nov-94 08:49:37 GMT", "Sun Nov  6 08:49:37 1994", "6.2",
+    ] {
+      #expect(outcome(429, header) == .throttled(milliseconds: 7000))
+    }
     #expect(outcome(429, "Sat, 05 Nov 1994 08:49:37 GMT") == .throttled(milliseconds: 0))
     #expect(outcome(429, "99999999999999999999") == .throttled(milliseconds: 3_600_000))
     for header in [nil, "", "-1", "soon"] { #expect(outcome(429, header) == .throttled(milliseconds: nil)) }
