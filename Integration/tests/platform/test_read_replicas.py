@@ -130,6 +130,20 @@ def test_paused_replay_hides_no_write_block_lock_or_deletion(site):
     assert [site.timeline("reader") for _ in range(4)] == [["writer"]] * 4
 
 
+def test_no_cache_shows_a_hidden_reply(site):
+    post = site.send("post", "host", text="hello")["post_id"]
+    targets = [f"/v1/posts/{post}", f"/v1/posts/{post}/thread", "/v1/users/host/notifications", "/v1/search?q=rude"]
+
+    def showing():
+        return [target for target in targets if "rude" in str(site.gateway.get(target))]
+
+    for guest in range(1, 4):
+        reply = site.send("comment", f"guest-{guest}", post_id=post, text="rude")["post_id"]
+        until(lambda: showing() == targets, 60, "the reply is shown")
+        site.send("hide", "host", post_id=reply)
+        assert showing() == []
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("writes", [False, True])
 def test_the_primary_does_under_a_tenth_of_the_work(site, writes):

@@ -4,19 +4,15 @@ import Synchronization
 import Visibility
 
 /// Remembers for up to two seconds which checks about third parties found nothing. Gateways refuse nearly all reactions
-/// across blocks and second claims to handles, few replies are hidden, and looking for these on every page would cost as
-/// much as the page. The viewer's own blocks and mutes, deletions and sanctions never depend on it.
+/// across blocks and second claims to handles, and looking for these on every page would cost as much as the page.
+/// Replies, the viewer's own blocks and mutes, deletions and sanctions never depend on it.
 ///
 /// It also holds the caches of expensive counts.
 public final class ClearedChecks: Sendable {
   enum Check: Hashable, Sendable {
     case reaction(Reaction)
-    /// A comment counts, as it was at this time.
-    case comment(PostID, Int64)
     /// All of so many reactions to a post count.
     case tally(PostID, Int64)
-    /// All comments on a post count, up to this one.
-    case comments(PostID, EventID)
     case handle(UserID, String)
   }
 

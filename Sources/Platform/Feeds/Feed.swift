@@ -47,11 +47,9 @@ struct Feed {
   func relations(for shares: [Reaction], comments: [PostFacts] = [], counting: Set<PostID> = []) throws(DatabaseError)
     -> Relations
   {
-    func check(_ comment: PostFacts) -> ClearedChecks.Check { .comment(comment.post, comment.edited ?? comment.stamp) }
     let shares = cleared?.open(shares) { .reaction($0) } ?? shares
-    var open = cleared?.open(comments, check) ?? comments
-    if !counting.isEmpty { open.removeAll { counting.contains($0.post) } }
-    // A cleared comment still needs the first post of its thread, because no lock is ever taken as cleared.
+    var open = comments.filter { !counting.contains($0.post) }
+    // The others still need the first posts of their threads, whose authors may have locks.
     let parents = Array(Set(comments.compactMap(\.about)).subtracting(open.compactMap(\.about)))
     var remembered = view.rememberedFirstPosts(of: parents)
     if remembered.contains(nil) {
@@ -67,10 +65,6 @@ struct Feed {
     // A restriction that was loaded for one comment also judges the others of its thread.
     if !open.isEmpty, open.count < comments.count { try view.addTies(around: comments, to: &around) }
     for share in shares { cleared?.note(.reaction(share), isClear: around.counts(share)) }
-    for comment in open {
-      let isUnrestricted = comment.about.flatMap(around.threads.firstPost).map(around.restricts) == false
-      cleared?.note(check(comment), isClear: isUnrestricted && around.admits(comment))
-    }
     return around
   }
 

@@ -327,14 +327,9 @@ struct Inbox {
     if flaw("what moderation hides still notifies") { return BarredReactions() }
     var ids = try view.withheld(from: groups.map(\.key.about))
     let checked = groups.filter { $0.key.kind == .comment && !skipped.contains($0.key) }
-    let commented = checked.compactMap { group, sum in group.post.map { ($0, sum.newest) } }
-    let open = feed.cleared?.open(commented) { .comments($0.0, $0.1) } ?? commented
-    let posts = Array(Set(open.map(\.0)))
-    let found = try feed.barredReactions(to: posts, inThreads: posts)
-    for (post, newest) in open {
-      let comments = found[post]?.comments ?? []
-      feed.cleared?.note(.comments(post, newest), isClear: comments.isEmpty)
-      if !comments.isEmpty { ids[.post(post), default: []].formUnion(comments) }
+    let posts = Array(Set(checked.compactMap(\.key.post)))
+    for (post, found) in try feed.barredReactions(to: posts, inThreads: posts) where !found.comments.isEmpty {
+      ids[.post(post), default: []].formUnion(found.comments)
     }
     if !viewer.isLocked, groups.contains(where: { $0.key.kind == .follow }) {
       for follower in try view.removedFollowers(of: user) {
