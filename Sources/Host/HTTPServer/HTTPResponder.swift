@@ -56,7 +56,7 @@ public final class HTTPResponder: @unchecked Sendable {
   private func open<Stream: ResponseStream>(_ make: (Exchange) -> Stream) -> Stream? {
     wasUsed.withLock { $0 = true }
     let server = exchange.server
-    guard server.openStreams < server.limits.streams else {
+    guard server.hasRoomForStream else {
       var response = HTTPResponse.problem(503, "too_many_streams", "too many event streams are open")
       response.headers.append(("Retry-After", "1"))
       exchange.take(.response(response))

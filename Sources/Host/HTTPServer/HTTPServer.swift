@@ -126,6 +126,9 @@ public final class HTTPServer {
     return streams.count
   }
 
+  /// It counts only near the limit, because that visits every stream.
+  var hasRoomForStream: Bool { streams.count < limits.streams || openStreams < limits.streams }
+
   /// The number of requests that are not complete.
   var openExchanges: Int { visits.values.count { $0.exchange != nil } }
 
@@ -140,6 +143,7 @@ public final class HTTPServer {
 
   private func beat() {
     for visit in visits.values { visit.exchange?.endStreamIfRefused() }
+    streams.removeAll { $0.isClosed }
     for stream in streams { stream.beat() }
   }
 
@@ -223,7 +227,8 @@ public final class HTTPServer {
 
   private func ended(_ connection: OpaquePointer) {
     visits[connection]?.ended(now: loop.wokenAt)
-    if isFinishing, openExchanges == 0 { close() }
+    // Counting them all would make a shutdown quadratic in the number of streams.
+    if isFinishing, !visits.values.contains(where: { $0.exchange != nil }) { close() }
   }
 
   private func opened(_ connection: OpaquePointer, _ target: String?) {
