@@ -75,8 +75,14 @@ private struct RandomLog {
       for _ in 0..<Int.random(in: 1...10, using: &log.random) { log.append() }
       _ = index.dispatch(&log.ring)
       for (indexed, plain) in pairs {
-        let sent = log.read(indexed)
-        let expected = log.read(plain)
+        var sent = log.read(indexed)
+        var expected = log.read(plain)
+        if round % 7 == 0 {
+          index.sendHeartbeat(to: indexed, log.ring)
+          plain.sayPosition()
+          sent += log.read(indexed)
+          expected += log.read(plain)
+        }
         #expect(sent == expected)
         #expect(indexed.filter == plain.filter)
         if round % 20 == 0 {
@@ -88,6 +94,25 @@ private struct RandomLog {
       #expect(index.active.isEmpty)
     }
     #expect(pairs.map { $0.0.events }.reduce(0, +) > 100)
+  }
+
+  @Test func aHeartbeatThatWaitsForAMarkLeavesItsStreamParkedAndLosesNoEvent() {
+    var log = RandomLog(seed: 1)
+    let (indexed, plain) = (log.listener(1), log.listener(1))
+    let index = ListenerIndex()
+    index.add(indexed)
+    index.parkIfIdle(indexed, log.ring)
+    indexed.shortID = { _ in .pending }
+    index.sendHeartbeat(to: indexed, log.ring)
+    #expect(index.active.isEmpty && index.stalledListeners() == [indexed])
+
+    for _ in 0..<200 { log.append() }
+    _ = index.dispatch(&log.ring)
+    indexed.shortID = nil
+    indexed.resume()
+    for listener in [indexed, plain] { _ = log.read(listener) }
+    #expect(plain.events > 0 && indexed.events == plain.events)
+    #expect(index.stalledListeners().isEmpty)
   }
 
   @Test func theEventsOfStrangersVisitNoStream() {

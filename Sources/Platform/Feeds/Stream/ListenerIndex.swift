@@ -1,14 +1,16 @@
 /// An inverted index from `Interest` to streams, so that an event costs nothing for the streams that it does not concern.
 ///
 /// A stream that has reached the end of the ring is *parked*: it stops reading the ring, and the index hands it the
-/// entries that match its keys. It becomes *active* again when it stalls, or when its client falls behind.
+/// entries that match its keys. It becomes *active* again when an entry stalls it, or when its client falls behind.
 package final class ListenerIndex {
   /// A parked stream buffers about this much. Later events wait in the ring.
   private static let bufferBytes = 4096
 
-  /// The streams that read the ring themselves. All stalled ones are among them.
+  /// The streams that read the ring themselves. All that wait for a review are among them.
   package private(set) var active: Set<Listener> = []
   private var parked: Set<Listener> = []
+  /// The parked streams whose heartbeat may wait for a mark.
+  private var awaitingMark: Set<Listener> = []
   private var listeners: [Interest: Set<Listener>] = [:]
   /// Where all parked streams are: the number of the next entry, and the next offset of each partition.
   private var number = 0
@@ -21,6 +23,7 @@ package final class ListenerIndex {
   package func remove(_ listener: Listener) {
     active.remove(listener)
     parked.remove(listener)
+    awaitingMark.remove(listener)
     for key in listener.interests {
       listeners[key]?.remove(listener)
       if listeners[key]?.isEmpty == true { listeners[key] = nil }
@@ -48,6 +51,19 @@ package final class ListenerIndex {
     listener.skip(to: number, offsets, time: ring.time)
     listener.isParked = false
     active.insert(listener)
+  }
+
+  /// A parked stream stays parked. All streams get their heartbeats at once, and would each read the ring meanwhile.
+  package func sendHeartbeat(to listener: Listener, _ ring: EventRing) {
+    if listener.isParked { listener.skip(to: number, offsets, time: ring.time) }
+    listener.sayPosition()
+    if listener.isParked, listener.isStalled { awaitingMark.insert(listener) }
+  }
+
+  /// The streams that wait for `resume`.
+  package func stalledListeners() -> Set<Listener> {
+    awaitingMark = awaitingMark.filter(\.isStalled)
+    return awaitingMark.union(active.filter(\.isStalled))
   }
 
   package func activateAll(_ ring: EventRing) {

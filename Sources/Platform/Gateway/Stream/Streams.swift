@@ -183,10 +183,7 @@ final class Streams: @unchecked Sendable {
     open[id] = (listener, stream)
     index.add(listener)
     stream.next = { [unowned self, unowned listener] space in write(listener, to: space) }
-    stream.rested = { [unowned self, unowned listener] in
-      index.activate(listener, ring)
-      listener.sayPosition()
-    }
+    stream.rested = { [unowned self, unowned listener] in index.sendHeartbeat(to: listener, ring) }
     stream.closed = { [unowned self] in forget(id) }
     if !listener.enter(ring) { replay(id) }
   }
@@ -231,7 +228,7 @@ final class Streams: @unchecked Sendable {
   func take(_ reports: [DeliveryReport]) { if marks.take(reports) { resume() } }
 
   /// Continues the streams that wait for a mark or a review.
-  func resume() { for listener in index.active where listener.isStalled { resume(ObjectIdentifier(listener)) } }
+  func resume() { for listener in index.stalledListeners() { resume(ObjectIdentifier(listener)) } }
 
   private func resume(_ id: ObjectIdentifier) {
     guard let (listener, stream) = open[id] else { return }
