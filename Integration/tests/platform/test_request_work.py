@@ -18,7 +18,7 @@ from support.cluster import Cluster
 from support.measurement.database_work import PostgresWork, SQLiteWork
 from support.monitoring.browser import Browser
 from support.paths import ROOT
-from support.platform.history import ORDINARY, PRIVATE, STAR, TROLL, VETERAN, History, event, fans, post_id
+from support.platform.history import FRIENDS, ORDINARY, PRIVATE, STAR, TROLL, VETERAN, History, event, fans, post_id
 from support.platform.platform_processes import Consumer, Gateway
 from support.waiting import until
 
@@ -236,6 +236,55 @@ def odd_time(start, number):
 
 def cursor_time(app, text):
     return int(API(app.gateway.port).get("/v1/search", q=text)["next"].split("-")[1])
+
+
+def test_the_blocks_of_strangers_change_neither_the_pages_of_a_star_nor_their_work(app):
+    blocker, blocked, forgiven = FRIENDS[1:4]
+    blocks = [(blocker, STAR), (STAR, blocked), (STAR, forgiven), (fans(0)[0], STAR), (fans(0)[-1], PRIVATE)]
+    app.send([event("block", user, target_id=target) for user, target in blocks])
+    app.send([event("unblock", STAR, target_id=forgiven)])
+    plain = post_id(app.history.plain)
+    own = [f"users/{STAR}/{page}?" for page in ("timeline", "following", "notifications", "unread")]
+    private = [f"users/{PRIVATE}/{page}?" for page in ("requests", "notifications")]
+    pages = [f"posts/{plain}/thread?", f"posts/{plain}/likes?", "search?q=weather&", "people?q=ada&"]
+    pages += [f"users/{user}{page}?" for user in FRIENDS[:4] for page in ("", "/posts", "/followers")]
+    visited = [f"{page}as={STAR}&" for page in pages]
+
+    def answers():
+        found = {path: app.gateway.ask("GET", f"/v1/{path}after={app.after}") for path in own + private + visited}
+        return {path: (status, body | {"behind_ms": 0}) for path, (status, _, body) in found.items()}
+
+    before = answers()
+    assert [path for path, (status, _) in before.items() if status != 200] == [f"users/{blocker}?as={STAR}&"]
+    app.send([event("block", user, target_id=target) for user in range(20_000, 20_400) for target in (STAR, PRIVATE)])
+    assert answers() == before
+
+    paths = [f"/v1/{path}limit=10" for path in own[:3] + visited[:4]]
+    few = {path: app.work(path) for path in paths}
+    app.send([event("block", user, target_id=STAR) for user in range(20_400, 24_000)])
+    grown = {path: found for path in paths if (found := excess(few[path], app.work(path, baseline=few[path])))}
+    assert not grown
+
+
+@pytest.mark.long
+def test_the_exempt_inbox_requests_stop_growing_at_their_limits(app):
+    author, owner = 75, 76
+    app.send([event("lock", owner)])
+
+    def add_fans(users):
+        posts = {user: event("post", author, app.history.start - 600 * (user - 30_000), text="Hi") for user in users}
+        likes = [
+            event("like", user, app.history.start - 600 * (user - 30_001), post_id=post_id(post))
+            for user, post in posts.items()
+        ]
+        app.send(list(posts.values()), likes, [event("follow", user, target_id=owner) for user in users])
+        app.database.vacuum()
+
+    add_fans(range(30_000, 31_600))
+    few = {path: app.work(path) for path in (f"/v1/users/{author}/unread", f"/v1/users/{owner}/notifications")}
+    add_fans(range(31_600, 36_400))
+    for path, work in few.items():
+        assert not excess(work, app.work(path, baseline=work)), path
 
 
 @pytest.fixture(scope="module")
