@@ -5,6 +5,7 @@ import Primitives
 import Secrets
 import SimulatedMachine
 import Testing
+import Wire
 
 @testable import Broker
 
@@ -62,4 +63,29 @@ import Testing
   world.network["node-2", "node-1"].isCut = false
   world.run(for: .seconds(5))
   #expect(connections.count == 2 && channel.isOpen)
+}
+
+/// Goal: requests time out during a slow TLS handshake, but start no further ones until it has failed.
+/// Method: the other machine accepts connections, and never starts them.
+@Test func aRequestTimeoutDoesNotRestartATLSHandshake() throws {
+  let world = SimulatedWorld(seed: 1)
+  defer { world.end() }
+  let slow = SimulatedHost("node-1", in: world).start()
+  let process = SimulatedHost("node-2", in: world).start()
+  var connections: [any Connection] = []
+  let listener = try slow.data.bind("node-1", 9092) { connections.append($0) }
+  try listener.listen()
+  let loop: any Loop = process.data
+  let channel = PeerChannel(
+    loop, peer: BrokerID(1), host: "node-1", port: 9092, clientId: "test",
+    security: PeerSecurity(try loop.security(TLSSettings(), isServer: false)),
+    log: Logger(level: .error, node: 2) { _ in })
+  var timeouts = 0
+  for _ in 0..<15 {
+    channel.send(ApiVersionsRequest(), version: 0, timeout: .milliseconds(600)) { result in
+      if case .failure(.timedOut) = result { timeouts += 1 }
+    }
+    world.run(for: .seconds(1))
+  }
+  #expect(timeouts == 15 && connections.count == 2)
 }

@@ -67,6 +67,9 @@ package final class PeerChannel: ConnectionOwner {
   private var nextCorrelationId: Int32 = 1
   @exclusivity(unchecked) private var waiting = UnansweredRequests<Result<UnsafeMutableRawBufferPointer, PeerFailure>>()
   @exclusivity(unchecked) private var unsent: [[UInt8]] = []
+  /// How many of the next responses belong to requests that timed out during the TLS handshake.
+  private var lateResponses = 0
+  private var handshakeDeadline = Instant.zero
   /// `connected` was not called for this connection yet.
   private var isNew = false
   /// From this time on, requests wait until this node has logged in again.
@@ -177,10 +180,22 @@ package final class PeerChannel: ConnectionOwner {
   private func expire() {
     armedFor = .distantFuture
     guard waiting.earliestDeadline <= now else { return armDeadline() }
-    // A late response would break the order of responses. So a new connection is needed.
     log.warn("peer does not respond", "peer=\(peer) address=\(host):\(port)")
+    // A new handshake after each timeout would keep an overloaded peer from ever finishing one.
+    if isInHandshake, now < handshakeDeadline {
+      lateResponses += waiting.count - unsent.count
+      return failAll(.timedOut)
+    }
+    // The connection may be dead, and new requests would wait behind the unanswered one.
     closeConnection()
     disconnected(.timedOut)
+  }
+
+  private var isInHandshake: Bool {
+    switch state {
+    case .open(let connection), .loggingIn(let connection, _): !connection.isEstablished
+    case .idle, .connecting, .closed: false
+    }
   }
 
   /// Fails all requests that wait for a response.
@@ -259,6 +274,8 @@ package final class PeerChannel: ConnectionOwner {
     connection.start(self, ConnectionLimits(frameBytes: maxFrameBytes), security.transport)
     loginEnds = .distantFuture
     isNew = true
+    lateResponses = 0
+    handshakeDeadline = now + .seconds(10)
     guard security.login != nil else { return opened(connection) }
     logIn(connection)
   }
@@ -330,6 +347,10 @@ package final class PeerChannel: ConnectionOwner {
   package func received(_ frame: UnsafeMutableRawBufferPointer, arrived: Instant) {
     if case .loggingIn(let connection, let exchange) = state {
       return received(UnsafeRawBufferPointer(frame), during: exchange, connection)
+    }
+    guard lateResponses == 0 else {
+      lateResponses -= 1
+      return
     }
     guard frame.count >= 4 else {
       closeConnection()
