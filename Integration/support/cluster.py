@@ -124,7 +124,8 @@ class Cluster:
         for line in self.properties:
             words += ["--broker-property", line]
         try:
-            self.command(*words, limit=180)
+            # Exit code 10: a consumer has already exited, which some tests provoke.
+            self.command(*words, expected=(0, 10), limit=180)
             if waits:
                 self.wait_until_healthy()
         except BaseException:
@@ -313,7 +314,7 @@ def kafka_without_agent(folder: pathlib.Path) -> pathlib.Path:
 
 def is_whole(status: Mapping[str, Any], tolerates_loss: bool) -> bool:
     """Whether the cluster is healthy, or only a mirror or tolerated data loss degrades it."""
-    # Without fsync, a kill looks like a power failure if the kernel reclaims the page cache before the restart.
+    # Without fsync, a crashed directory from another boot or mount counts as a power loss.
     losses = [loss for loss in status.get("data_loss") or () if not loss["group"] and loss["cause"] != "power"]
     if losses and not tolerates_loss:
         return False

@@ -135,6 +135,7 @@ def test_a_detached_start_reports_a_consumer_that_has_exited(start_cluster, tmp_
     wrapper.chmod(0o755)
     words = ["-b", cluster.bootstrap, "--data-dir", tmp_path, "--gateway-port", free_port(), "--restart", "never"]
     try:
-        assert "timeline exited during startup, and is stopped" in ok(program, "platform", "--detach", *words).error
+        ended = run(program, "platform", "--detach", *words)
+        assert ended.code == 10 and "timeline exited during startup, and is stopped" in ended.error
     finally:
         run(PROGRAM, "down", "--data-dir", tmp_path)

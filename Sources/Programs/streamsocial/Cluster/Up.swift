@@ -94,7 +94,7 @@ enum Up {
     guard arguments[detach] else { return try await inForeground(cluster, options, arguments, whenReady: whenReady) }
     try await inBackground(options, arguments, words: settings.supervisorWords)
     await whenReady()
-    return .success
+    return await PlatformCommand.reportExits(in: options.dataDirectory, policy(arguments))
   }
 
   private static func report(_ settings: UpOptions, _ options: ClusterOptions) {
@@ -158,7 +158,6 @@ enum Up {
         throw ClusterError(error.kind, "the cluster runs, but the platform does not accept posts: \(error)")
       }
       PlatformCommand.announce(try PlatformCommand.options(arguments, servers: "", port: gatewayPort))
-      await PlatformCommand.warnOfExits(in: options.dataDirectory)
     }
   }
 

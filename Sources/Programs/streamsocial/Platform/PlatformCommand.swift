@@ -55,8 +55,7 @@ enum PlatformCommand {
       words += try EraseCommand.passedOn(arguments) + options.consumerWords
       try await DetachedSupervisor.start(words, dataDirectory: options.directory.path)
       announce(options)
-      await warnOfExits(in: options.dataDirectory)
-      return .success
+      return await reportExits(in: options.dataDirectory, Up.policy(arguments))
     }
     // Fail here if the cluster does not answer. Otherwise only the logs of the processes would say so.
     if let database = results.database { try await check(database, for: options.directory.path) }
@@ -150,12 +149,15 @@ enum PlatformCommand {
   }
 
   /// A start waits only for the gateway, and a detached supervisor reports exits only in its log.
-  static func warnOfExits(in dataDirectory: String) async {
+  ///
+  /// - Returns: `unhealthy` if a process has exited and will not be restarted.
+  static func reportExits(in dataDirectory: String, _ policy: Supervisor.RestartPolicy) async -> ExitCode {
     let processes = await PlatformStatus.ofDirectory(dataDirectory)?.processes ?? []
     let logs = SupervisorDirectory.ofPlatform(in: dataDirectory).path
     for process in processes where process.unaskedEnds > 0 {
       Up.say("warning: \(process.name) exited during startup, and is \(process.state). See \(logs)/\(process.name).log")
     }
+    return policy == .never && processes.contains { $0.unaskedEnds > 0 } ? .unhealthy : .success
   }
 
   static func announce(_ options: PlatformOptions) {
