@@ -220,3 +220,39 @@ def test_a_standby_keeps_the_minimum_that_replicate_has_set(regions: Regions) ->
     at(east, "topics", "alter", "posts", "-c", "retention.ms=987654321")
     until(lambda: "987654321" in settings(), 60, "the mirror has copied the settings again")
     assert "min.insync.replicas 2 topic" in settings()
+
+
+def lose_a_record(east: Cluster, topic: str) -> None:
+    """Corrupts a record of the last batch."""
+    east.tolerates_loss = True
+    east.down()
+    (segment,) = east.log_directory(1).glob(f"{topic}-0/*.log")
+    before, _, after = segment.read_bytes().rpartition(b"first")
+    segment.write_bytes(before + b"worst" + after)
+    east.up()
+    until(lambda: (topic, "corrupt") in losses(east), 60, "the source reports the loss")
+
+
+def losses(cluster: Cluster) -> list[tuple[str, str]]:
+    return [(loss["topic"], loss["cause"]) for loss in cluster.status().get("data_loss", []) if not loss["repairing"]]
+
+
+def test_a_switch_names_the_loss_of_its_source_and_inherits_it(regions: Regions) -> None:
+    east, west = regions
+    lose_a_record(east, "posts")
+    follow(east, west)
+    said = mirror(west, "switch", "east")
+    assert "nothing lost" not in said and "of posts-0" in said
+    until(lambda: losses(west) == [("posts", "source")], 30, "the new cluster reports the loss")
+
+
+def test_a_promotion_names_only_the_losses_that_the_mirror_shares(regions: Regions) -> None:
+    east, west = regions
+    follow(east, west, "--topic", "drafts")
+    for topic in ("drafts", "posts"):
+        lose_a_record(east, topic)
+    mirror(west, "create", "east", "--from", east.bootstrap, "--topic", "drafts", "--topic", "posts")
+    until(lambda: "of posts-0" in str(mirror_status(west, "east")["notes"]), 60, "the mirror names the loss")
+    east.down()
+    assert "of posts-0" in mirror(west, "promote", "east")
+    assert losses(west) == [("posts", "source")]

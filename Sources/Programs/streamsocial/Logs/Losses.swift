@@ -35,6 +35,15 @@ enum Losses {
     return remaining.isEmpty ? .success : .unhealthy
   }
 
+  /// Empty for a cluster that records no losses, and for a principal that may not list them.
+  static func reported(by cluster: RemoteCluster) async -> [DataLossView] {
+    let reports = try? await cluster.ask { access in
+      let answers = access.sendToAll(DescribeLogDirsRequest.forMirrors, versions: 2...Int16.max)
+      return answers.compactMap { try? $0.get().storage?.losses }
+    }
+    return LossSet(merging: reports ?? []).lost.map { DataLossView($0) }
+  }
+
   private static func versions(in reports: [Int32: StorageReport]) -> [LossSet.Version] {
     Set(reports.values.flatMap(\.losses.lost).map(\.version)).sorted()
   }

@@ -4,6 +4,7 @@ import CommandLineTool
 import JSON
 import KafkaClient
 import Mirroring
+import Monitor
 import Primitives
 import Settings
 import Takeover
@@ -63,6 +64,7 @@ enum MirrorSwitch {
     options.keepsDeleted = arguments[keepsDeleted]
     options.depth = arguments[quick] ? .newest : .everything
     let reverse = options.aborts ? nil : try await reverseDefinition(of: definition, session, source.cluster)
+    let losses = options.aborts ? [] : await lostRanges(of: definition, in: [source.cluster, session.cluster])
     let outcome = try pair.run(Switchover(definition, options, timeoutMilliseconds: pair.timeoutMilliseconds)).outcome
     guard !options.aborts else {
       session.show(["aborted": true], or: ["Aborted. The source takes writes, and this cluster follows it."])
@@ -73,21 +75,35 @@ enum MirrorSwitch {
     if reversal?.follows == true {
       await MirrorCreation.leaveNote(of: source.cluster, at: session.cluster, called: "The new source")
     }
-    let notes = details(outcome) + (reversal?.lines ?? [])
+    let lossNotes = MirrorSession.naming("Unacknowledged data loss from before the switch", losses).map {
+      "\($0) To review it: \(session.place.command("losses"))"
+    }
+    let isNothingLost = outcome.isNothingLost && losses.isEmpty
+    let verdict = headline(outcome, hasLosses: !losses.isEmpty)
+    let notes = lossNotes + details(outcome) + (reversal?.lines ?? [])
     let pause: Double? = outcome.pauseMilliseconds.map { Double($0) / 1000 }
     session.show(
       [
-        "switched": true, "nothingLost": outcome.isNothingLost.json, "pauseSeconds": pause.json,
+        "switched": true, "nothingLost": isNothingLost.json, "pauseSeconds": pause.json,
         "groupsWithMembers": outcome.groupsWithMembers.json, "localGroups": outcome.localGroups.json,
         "reversed": .bool(reversal?.follows == true), "writtenAfterSwitch": late.map(\.description).json,
         "coverage": outcome.coverage.json, "localTopics": outcome.localTopics.json,
         "localRights": outcome.localRights.map(\.summary).json, "notes": notes.json,
         "comparedOffsets": outcome.comparedOffsets.json,
-      ], or: [headline(outcome) + (pause.map { " Writes paused for \(Text.fixed($0, 1)) s." } ?? "")] + notes)
+      ], or: [verdict + (pause.map { " Writes paused for \(Text.fixed($0, 1)) s." } ?? "")] + notes)
     return !late.isEmpty ? .invariantViolated : reversal?.follows == false ? .unhealthy : .success
   }
 
-  private static func headline(_ outcome: Switchover.Outcome) -> String {
+  /// The unacknowledged losses in the mirror's topics. A comparison cannot find a hole that both clusters have.
+  private static func lostRanges(of definition: MirrorDefinition, in clusters: [RemoteCluster]) async -> [String] {
+    var losses: [DataLossView] = []
+    for cluster in clusters { losses += await Losses.reported(by: cluster) }
+    let mirrored = losses.filter { $0.group == nil && ($0.topic.isEmpty || definition.copies(topic: $0.topic)) }
+    return Set(mirrored.map(\.place)).sorted()
+  }
+
+  private static func headline(_ outcome: Switchover.Outcome, hasLosses: Bool) -> String {
+    if outcome.isNothingLost, hasLosses { return "Switched, but data loss was reported before." }
     if outcome.isNothingLost { return "Switched, nothing lost." }
     if outcome.writtenAfterSwitch.isEmpty { return "Switched, but not everything could be checked." }
     return "Switched, but somebody still writes to the source. Its last records are missing here: "
