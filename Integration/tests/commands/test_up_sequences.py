@@ -218,7 +218,9 @@ class Operator:
             assert places(["regretted"], self.cluster.directory) == {}
 
     def reported_losses(self):
-        losses = [loss for loss in self.cluster.status()["data_loss"] if loss["topic"] == "posts"]
+        reported = self.cluster.status()["data_loss"]
+        assert all(loss["cause"] != "power" for loss in reported), "no step cuts the power"
+        losses = [loss for loss in reported if loss["topic"] == "posts"]
         return {offset for loss in losses for offset in range(loss["first_offset"], loss["last_offset"] + 1)}
 
     def start(self, *options):

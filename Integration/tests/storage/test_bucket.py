@@ -303,7 +303,7 @@ def test_a_cluster_comes_back_from_the_bucket_alone(buckets, start_cluster):
     cluster.down()
     assert "is not empty" in run(PROGRAM, "restore", "--data-dir", cluster.directory).error
     for broker in cluster.founders:
-        shutil.rmtree(cluster.log_directory(broker))
+        ok("rm", "-r", *cluster.log_directory(broker).glob("[!.]*"))
 
     found = json.loads(cli(cluster, "restore", "--output", "json"))
     assert found["complete_at_ms"] and found["exceptions"] == []
