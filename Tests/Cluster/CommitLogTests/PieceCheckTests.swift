@@ -14,11 +14,9 @@ import Testing
     return log
   }
 
-  private func checks(_ log: PartitionLog, isRecent: Bool = false, wasCached: Bool = false) throws -> [LogPiece:
-    PieceCheck.Passed]
-  {
+  private func checks(_ log: PartitionLog) throws -> [LogPiece: PieceCheck.Passed] {
     try log.piecesToRead(from: .zero, maxBytes: log.sizeInBytes).now.reduce(into: [:]) {
-      $0[$1] = log.check(of: $1, near: .zero, isRecent: isRecent)?.perform(wasCached: wasCached)
+      $0[$1] = log.check(of: $1, near: .zero)?.perform()
     }
   }
 
@@ -41,29 +39,6 @@ import Testing
     try slices[1].file.write(bytes: [1], at: slices[1].position + byte)
     let passed = try checks(log)
     #expect(slices.map { log.verifiedBound(of: $0) { passed[$0] }?.rawValue } == [4, nil, nil, 12])
-  }
-
-  /// The corrupt byte shows whether the batch was read.
-  @Test(arguments: [false, true], [false, true])
-  func onlyRecentCachedAndUnmodifiedBatchesPassUnread(isRecent: Bool, wasCached: Bool) throws {
-    let log = try filledLog()
-    let corrupt = try slice(7..<8, log)
-    try corrupt.file.write(bytes: [1], at: corrupt.position + 1000)
-    for modified: Int64? in [0, .max, nil] {
-      disk.writtenAt = modified
-      let passed = try checks(log, isRecent: isRecent, wasCached: wasCached)
-      let expected = isRecent && wasCached && modified == 0 ? Offset(8) : nil
-      #expect(log.verifiedBound(of: corrupt) { passed[$0] } == expected)
-    }
-  }
-
-  @Test func knownCorruptionVoidsEarlierChecks() throws {
-    let log = try filledLog()
-    let passed = try checks(log)
-    let corrupt = try slice(7..<8, log)
-    try corrupt.file.write(bytes: [1], at: corrupt.position + 1000)
-    #expect(try log.confirmDamage(in: corrupt))
-    #expect(log.verifiedBound(of: corrupt) { passed[$0] } == nil)
   }
 
   @Test func aCheckDoesNotCountForOtherRecordsAtTheSamePlace() throws {

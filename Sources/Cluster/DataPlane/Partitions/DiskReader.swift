@@ -95,8 +95,7 @@ final class DiskReader {
       let check: PieceCheck? = if case .waiting(_, let check) = pieces[piece] { check } else { nil }
       loop.offload {
         spare?.unload()
-        let isFromDisk = piece.load()
-        return (isFromDisk, check?.perform(wasCached: !isFromDisk))
+        return (piece.load(), check?.perform())
       } then: { [weak self] isBorrowed, verified in
         guard let self else { return }
         self.running -= 1

@@ -54,10 +54,7 @@ package struct ReadBudget {
     if missing == 0, let pieces = try? partition.log.piecesToRead(from: offset, maxBytes: limit) {
       if data.disk.pass(pieces.passed) { partition.coldUntil = data.turnBegan + .seconds(3) }
       missing = data.disk.load(pieces.now, then: loaded)
-      if missing == 0 {
-        let isRecent = offset >= partition.cachedFrom.now && data.turnBegan >= partition.coldUntil
-        data.disk.readAhead(pieces.next) { partition.log.check(of: $0, near: offset, isRecent: isRecent) }
-      }
+      if missing == 0 { data.disk.readAhead(pieces.next) { partition.log.check(of: $0, near: offset) } }
     }
     guard missing > 0 else { return (limit, isThrottled) }
     loads += missing

@@ -75,7 +75,7 @@ public final class PartitionLog {
   @exclusivity(unchecked) var uncommitted = UncommittedBatches()
   /// The log's end when producers were last expired.
   private var lastExpiryAt = Offset.zero
-  @exclusivity(unchecked) private(set) var fresh = FreshEnd()
+  @exclusivity(unchecked) private var fresh = FreshEnd()
   /// Whether the epochs' file may not be durable.
   var areEpochsDirty = false
   /// Whether newer epochs are missing in the epochs' file. After a crash, a scan from the recovery point finds them.
@@ -420,13 +420,10 @@ struct FreshEnd {
   private var older = Offset.zero
   private var newer = Offset.zero
   private var marked = Int64.min
-  /// The time of the last append, in milliseconds since 1970.
-  private(set) var lastAppend = Int64.min
   /// The time between two stored offsets, in milliseconds.
   private static let interval: Int64 = 100
 
   mutating func appending(at end: Offset, now: Int64) {
-    lastAppend = now
     let age = now.subtracting(clamping: marked)
     guard age < 0 || age >= Self.interval else { return }
     older = age < 0 || age >= 2 * Self.interval ? end : newer
