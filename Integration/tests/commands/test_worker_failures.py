@@ -90,6 +90,11 @@ class Queue:
         configure(self.cluster, group, settings)
         return topic
 
+    def wait_for_dead_letters(self, count):
+        """The broker may write them after it has responded to the worker."""
+        words = ["consume", f"dlq.{self.name}", "-e"]
+        until(lambda: len(self.cli(*words).splitlines()) >= count, 60, "the dead-letter records are written")
+
 
 @pytest.fixture
 def queue(cluster, tmp_path):
@@ -177,6 +182,7 @@ def test_jobs_that_exit_with_126_or_127_fail_alone(queue):
     dead_letters = queue.add_dead_letters(queue.name)
     queue.send("exit 127", "exit 126", "echo one", "no-such-program", "echo two")
     assert ok(*queue.command("--exec", "sh", "-n", 2 + 3 * 5)).text.split() == ["one", "two"]
+    queue.wait_for_dead_letters(3)
     failed = queue.cli("consume", dead_letters, "-e", "--values").splitlines()
     assert sorted(failed) == ["exit 126", "exit 127", "no-such-program"]
 
@@ -197,6 +203,7 @@ def test_a_redrive_fits_the_size_limit_of_the_source(queue):
         line = json.dumps({"key": "k", "headers": {"h": "v"}, "value_base64": base64.b64encode(value).decode()})
         queue.cli("produce", queue.name, "-z", codec, given=line)
     ok(*queue.command("--exec", "exit 65", "-n", len(jobs)))
+    queue.wait_for_dead_letters(len(jobs))
     queue.cli("produce", queue.name, given=queue.cli("consume", dead_letters, "--group", "redrive", "-e"))
     records = map(json.loads, queue.cli("consume", queue.name, "-e").splitlines())
     contents = [(one["key"], one["headers"][0], one.get("value") or one["value_base64"]) for one in records]
@@ -208,6 +215,7 @@ def test_a_redrive_keeps_the_partition_of_a_tombstone(cluster, tmp_path):
     dead_letters = queue.add_dead_letters(queue.name)
     queue.cli("produce", queue.name, given='{"partition": 1, "key": "k", "value": null}')
     ok(*queue.command("--exec", "exit 65", "-n", 1))
+    queue.wait_for_dead_letters(1)
     written = queue.cli("produce", queue.name, given=queue.cli("consume", dead_letters, "-e"))
     assert json.loads(written)["partition"] == 1
 
@@ -219,6 +227,7 @@ def test_an_empty_dead_letter_record_is_not_redriven(queue, copies):
     job = random.Random(1).randbytes(3000).hex()
     queue.cli("produce", queue.name, "--key", "k", given=job)
     ok(*queue.command("--exec", "exit 65", "-n", 1))
+    queue.wait_for_dead_letters(1)
     lines = queue.cli("consume", dead_letters, "-e") + "\nother"
     redrive = run(PROGRAM, "produce", queue.name, "-b", queue.cluster.bootstrap, given=lines)
     assert redrive.code == 1 and f"{dead_letters}-0 offset 0" in redrive.error

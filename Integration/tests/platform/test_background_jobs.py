@@ -108,8 +108,9 @@ def test_notifications_expire_only_with_a_retention(site):
     assert "notice: missing 1" in site.differences()["notifications"]
     site.restart()
     site.ok("rebuild", "notifications")
-    assert until(lambda: inbox()[0], 120, "the notifications are rebuilt") == ["follow"]
+    until(lambda: inbox()[0], 120, "the notifications are rebuilt")
     site.verify()
+    assert inbox()[0] == ["follow"]
 
 
 @pytest.mark.long

@@ -61,13 +61,15 @@ def test_a_late_action_is_refused_unless_it_is_a_retry(gateway):
     pairs += [({"type": "profile", "bio": "b"}, {"type": "profile", "bio": "c"})]
     first, late = ([common | old | {"id": new_id(time.time() - age)} for old, _ in pairs] for age in (500, 400))
     gateway.post(*first)
-    gateway.post(*(common | new for _, new in pairs))
+    newer = gateway.post(*(common | new for _, new in pairs))
 
     def codes():
         return [one.get("error", {}).get("code") for one in gateway.post(*first, *late, status=207)]
 
     wanted = [None] * len(pairs) + ["superseded"] * len(pairs)
     assert codes() == wanted, "from the gateway's memory"
+    for kept in newer:
+        gateway.get(f"/v1/users/1?after={kept['at']}")
     restart(gateway)
     assert codes() == wanted, "from the results"
     send(gateway, "profile", 10, name="Ten", id=new_id(time.time() - 400))

@@ -57,9 +57,10 @@ def ask(gateway, bearer, target, event=None):
 
 
 def send(gateway, event):
-    """Returns when the timeline has the event."""
+    """Returns when the timeline and the notifications have the event."""
     kept = gateway.post(event)
     until(lambda: gateway.get(f"/v1/users/1?after={kept['at']}")["behind_ms"] == 0, 60, "the timeline has it")
+    gateway.get(f"/v1/users/1/notifications?after={kept['at']}")
     return kept.get("post_id")
 
 

@@ -43,6 +43,7 @@ def test_quorum_transactions_groups_and_mirror_continue(recorded):
     regions, expected = recorded
     east, west = regions.east, regions.west
     with running(west):
+        Cluster(west.directory, port=west.port).elect_preferred_leaders()
         # Its source does not run yet, so nothing can be copied again.
         assert copied(west) == expected["copied"]
         with running(east):

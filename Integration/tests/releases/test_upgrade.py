@@ -21,6 +21,7 @@ def test_recorded_data_is_served(archive, scratch):
         files.extractall(scratch, filter="data")
     expected = json.loads((scratch / "expected.json").read_text())
     with Cluster(scratch / "cluster", properties=["offsets.topic.num.partitions=3"]) as cluster:
+        cluster.elect_preferred_leaders()
         numbers, last = [], {}
 
         def keep(message):

@@ -55,6 +55,16 @@ def lost_ranges(report):
     return [(row["topic"], row["first_offset"], row["last_offset"]) for row in report["data_loss"]]
 
 
+def final_losses(cluster):
+    """A broker finds and repairs corruption in the background, so a healthy start says nothing about it yet."""
+
+    def settled():
+        status = cluster.status()
+        return status["data_loss"] and not any(loss["repairing"] for loss in status["data_loss"]) and status
+
+    return until(settled, 60, "the repairs have ended")
+
+
 def backup_properties(bucket):
     return [*bucket.properties(), "streamsocial.backup.interval.ms=1000"]
 
@@ -146,13 +156,15 @@ def test_only_what_all_replicas_lack_is_lost_and_no_single_broker_decides_about_
     corrupt(cluster, 3, "pay300", "pay400")
     cluster.up()
     assert read(cluster) == ["pay100", "pay200", "pay400", "pay500"]
-    (loss,) = cluster.status()["data_loss"]
+    (loss,) = final_losses(cluster)["data_loss"]
     until(lambda: len(list(cluster.directory.glob("broker-*/data/.data_loss"))) == 3, 30, "all brokers store it")
+    cluster.wait_until_healthy()
 
     cluster.kill(loss["broker"])
     shutil.rmtree(cluster.log_directory(loss["broker"]))
     cluster.start(loss["broker"])
-    assert lost_ranges(cluster.wait_until_healthy()) == [("posts", 2, 2)]
+    cluster.wait_until_healthy()
+    assert lost_ranges(final_losses(cluster)) == [("posts", 2, 2)]
 
     absent = loss["broker"] % 3 + 1
     cluster.kill(absent)
@@ -225,4 +237,4 @@ def test_a_repair_waits_for_space_on_a_full_disk(scratch):
             cluster.down()
         (disk.place / "filler").unlink()
         cluster.up()
-        assert lost_ranges(cluster.status()) == [("posts", 1, 1)]
+        assert lost_ranges(final_losses(cluster)) == [("posts", 1, 1)]
