@@ -252,7 +252,7 @@ def test_the_blocks_of_strangers_change_neither_the_pages_of_a_star_nor_their_wo
 
     def answers():
         found = {path: app.gateway.ask("GET", f"/v1/{path}after={app.after}") for path in own + private + visited}
-        return {path: (status, body | {"behind_ms": 0}) for path, (status, _, body) in found.items()}
+        return {path: (status, body.get("error", body) | {"behind_ms": 0}) for path, (status, _, body) in found.items()}
 
     before = answers()
     assert [path for path, (status, _) in before.items() if status != 200] == [f"users/{blocker}?as={STAR}&"]
