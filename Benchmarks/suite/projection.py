@@ -1,6 +1,7 @@
 """Computes the table in docs/internals/growth.md from the measurements of `million` and that page's assumptions."""
 
 import math
+import re
 
 from support.measurement.report import table
 
@@ -15,7 +16,9 @@ BROKERS_TIME = "CPU time of the three brokers, µs"
 GATEWAY_TIME = "CPU time of the gateway, µs"
 CONSUMERS_TIME = "CPU time of the five consumers, µs"
 DATABASE_TIME = "CPU time of the database, µs"
+BATCHED_TIME = re.compile(r".* offered: CPU time of the (?!load generator)(.*), µs")
 
+SPIKE_RATE = 10_000
 EVENTS_OF_A_USER_A_DAY = 10
 READS_OF_A_USER_A_DAY = {"a timeline": 10, "another read": 10}
 PEAK_TO_MEAN = 3
@@ -84,6 +87,11 @@ def needs(measured: Measured, users: int) -> dict[str, float]:
     }
 
 
+def spike_cores(measured: Measured) -> dict[str, float]:
+    """For each part. It is empty without the search for the highest rate."""
+    return {row[1]: SPIKE_RATE * time / 1e6 for name, time in measured.items() if (row := BATCHED_TIME.match(name))}
+
+
 def roughly(value: float) -> str:
     """Whole counts as they are, and estimates with two significant digits."""
     decimals = 0 if isinstance(value, int) or value <= 0 else 1 - math.floor(math.log10(value))
@@ -94,4 +102,8 @@ def markdown(measured: Measured) -> str:
     columns = [needs(measured, users) for users in USERS.values()]
     rows = [(name, *(roughly(column[name]) for column in columns)) for name in columns[0]]
     ends = [(name, roughly(users)) for name, users in limits(measured).items()]
-    return table([(HEAD, *USERS), *rows]) + "\n\n" + table([("limit of one database server", "million users"), *ends])
+    tables = [table([(HEAD, *USERS), *rows]), table([("limit of one database server", "million users"), *ends])]
+    if spike := spike_cores(measured):
+        parts = [(part, roughly(count)) for part, count in (spike | {"total": sum(spike.values())}).items()]
+        tables.append(table([(f"a spike of {SPIKE_RATE:,} events/s, in batches", "cores"), *parts]))
+    return "\n\n".join(tables)

@@ -26,7 +26,7 @@ def measure(options: argparse.Namespace, report: Report) -> None:
     with contextlib.ExitStack() as stack:
         writers = Writers(Deployment(options, stack), options.users)
         writers.run(options.rate * paced(10), options.rate)
-        measured = costs.of_events(writers, options.rate, options.seconds, batch=100)
+        measured = costs.of_events(writers, options.rate, options.seconds, batch=100) | costs.of_storage(writers)
     for name, value in measured.items():
         report.add(name, value)
     if not options.write:

@@ -34,7 +34,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     add("--postgres", action="store_true", help="keep the results in PostgreSQL")
     add("--partitions", type=between(1, 10_000), default=3, help="of the two large topics (%(default)s)")
     add("--users", type=between(100, 10**9), default=USERS, help="the number of ids (%(default)s)")
-    add("--events", type=between(500, 10**8), default=300_000, help="before the measurements (%(default)s)")
+    add("--events", type=between(500, 10**8), default=100_000, help="before the measurements (%(default)s)")
     add("--streams", type=between(0, 14_999), default=10_000, help="%(default)s")
     add("--reads", type=between(1, 1000), default=10, help="timelines per second beside the writes (%(default)s)")
     add("--rate", type=between(100, 10**6), default=10_000, help="events per second in the first trial (%(default)s)")
@@ -107,6 +107,8 @@ def measure(options: argparse.Namespace, report: Report) -> None:
             announce(f"killing a broker at {rate:,} events/s")
             add(spike.with_killed_broker(writers, streams, rate, options))
         add({"the gateway's peak memory, MB": deployment.gateway.peak_bytes() / 1e6})
+        storage = costs.of_storage(writers)
+        add(storage)
 
         announce(f"verifying {len(writers.acknowledged):,} events")
         add(verify(writers))
@@ -115,4 +117,4 @@ def measure(options: argparse.Namespace, report: Report) -> None:
             add(erase(writers))
     # The manual has this table on the page on growth.
     if not options.write:
-        report.notes.append(projection.markdown(unit_costs))
+        report.notes.append(projection.markdown(unit_costs | trials | storage))

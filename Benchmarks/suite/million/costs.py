@@ -20,8 +20,13 @@ def of_events(writers: Writers, rate: float, seconds: float, batch: int) -> Meas
         projection.ACTIONS_SHARE: actions / events,
         projection.ACTION_BYTES: grown[0] / actions,
         projection.OTHER_BYTES: sum(grown[1:]) / max(1, events - actions),
-        projection.RESULT_BYTES: (deployment.result_bytes() - deployment.empty_bytes) / len(writers.acknowledged),
     } | {f"CPU time of the {part}, µs": 1e6 * time / events for part, time in used.items() if part != "load generator"}
+
+
+def of_storage(writers: Writers) -> Measured:
+    """Call it last, because small tables take more bytes per event."""
+    grown = writers.deployment.result_bytes() - writers.deployment.empty_bytes
+    return {projection.RESULT_BYTES: grown / len(writers.acknowledged)}
 
 
 def of_reads(writers: Writers, rounds: int) -> Measured:

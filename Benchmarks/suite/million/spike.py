@@ -47,7 +47,8 @@ def find_rate(writers: Writers, options: argparse.Namespace) -> tuple[float, Mea
         if load.drained_after <= seconds + DRAIN_SECONDS:
             sustained = rate
         else:
-            too_high = rate
+            # An overloaded platform has its largest batches, so it sustains little more than it processed.
+            too_high = min(rate, max(sustained, 1.2 * throughput))
         rate = math.ceil(min(2 * sustained, (sustained + too_high) / 2) if sustained else 0.8 * throughput)
     return sustained or rate, measured | {"highest sustained rate, events/s": sustained}
 
