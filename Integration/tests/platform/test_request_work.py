@@ -272,9 +272,9 @@ def test_the_exempt_inbox_requests_stop_growing_at_their_limits(app):
     app.send([event("lock", owner)])
 
     def add_fans(users):
-        posts = {user: event("post", author, app.history.start - 600 * (user - 30_000), text="Hi") for user in users}
+        posts = {user: event("post", author, app.history.start - 60 * (user - 30_000), text="Hi") for user in users}
         likes = [
-            event("like", user, app.history.start - 600 * (user - 30_001), post_id=post_id(post))
+            event("like", user, app.history.start - 60 * (user - 30_001), post_id=post_id(post))
             for user, post in posts.items()
         ]
         app.send(list(posts.values()), likes, [event("follow", user, target_id=owner) for user in users])
