@@ -40,7 +40,8 @@ class Deployment:
         if options.postgres:
             settings = "-F -c shared_buffers=1GB -c max_wal_size=4GB"
             self.database = stack.enter_context(contextlib.closing(Postgres(free_port(), settings=settings)))
-            self.words += ["--database", address(self.database.port)]
+            # The benchmark overloads the machine on purpose, and has no standby to fail over to.
+            self.words += ["--database", address(self.database.port) + "?connect_timeout=30"]
         self.cluster.create_topic(TOPICS[0], options.partitions, configs=KEPT_FOREVER)
         self.cluster.create_topic(TOPICS[1], options.partitions)
 
