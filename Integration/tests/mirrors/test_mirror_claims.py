@@ -223,7 +223,7 @@ def test_a_standby_keeps_the_minimum_that_replicate_has_set(regions: Regions) ->
 
 
 def lose_a_record(east: Cluster, topic: str) -> None:
-    """Corrupts a record of the last batch."""
+    """Corrupts one of the initial records."""
     east.tolerates_loss = True
     east.down()
     (segment,) = east.log_directory(1).glob(f"{topic}-0/*.log")
@@ -248,6 +248,8 @@ def test_a_switch_names_the_loss_of_its_source_and_inherits_it(regions: Regions)
 
 def test_a_promotion_names_only_the_losses_that_the_mirror_shares(regions: Regions) -> None:
     east, west = regions
+    # The mirror would stop if its last batch differed from the source's.
+    write(east, "drafts", numbered("second", 1))
     follow(east, west, "--topic", "drafts")
     for topic in ("drafts", "posts"):
         lose_a_record(east, topic)
