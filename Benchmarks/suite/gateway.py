@@ -1,10 +1,15 @@
 """Measures the processor time of the platform's gateway: for each event that it writes, in batches of 100 and alone,
 and for each event that it sends to a stream, with 500 open streams. It also measures how soon an event is acknowledged
 on a quiet system.
+
+With --partitions, it instead compares the write latency with and without fsync, in alternating rounds on three brokers.
+Each request has ten posts of different users, and its latency counts from its scheduled time.
 """
+import argparse
 import contextlib
 import heapq
 import json
+import os
 import re
 import selectors
 import socket
@@ -15,17 +20,19 @@ import time
 from support.platform.gateway import GatewayClient, new_id
 from support.measurement.load import background
 from support.measurement.meter import Meter
+from support.measurement.report import Report
 from support.paths import PLATFORM
 from support.ports import free_port
 from support.waiting import until
 
-from .engines import running
-from .options import between, paced, rest
+from .engines import SYNC_SETTING, SYNC_VALUES, running
+from .options import announce, between, paced, rest
 
 TINY = {"seconds": 0.2}
 # Microseconds of processor time.
 ASKED = {"an event in batches of 100": 15, "an event alone": 40, "a delivery to one of 500 streams": 15}
 STREAMS = 500
+P50 = "gateway write latency p50, ms"
 
 
 class Gateway:
@@ -73,7 +80,7 @@ class Writer:
         return self.missing == 0
 
 
-def write(port, batch, rate, seconds, connections):
+def write(port, batch, rate, seconds, connections, latencies=None):
     """Sends events at this rate, or as fast as the answers arrive. Returns the number of accepted events."""
     begin = time.monotonic()
     chosen, resting, kept = selectors.DefaultSelector(), [], 0
@@ -94,6 +101,8 @@ def write(port, batch, rate, seconds, connections):
                 continue
             waiting -= 1
             kept += batch
+            if latencies is not None:
+                latencies.append(time.monotonic() - writer.due)
             writer.due += connections * batch / rate
             if writer.due < begin + seconds and now < begin + seconds:
                 heapq.heappush(resting, (writer.due, id(writer), writer))
@@ -150,11 +159,43 @@ def measure_streams(writer, reader, seconds):
     return result
 
 
+def measure_latency(options: argparse.Namespace, syncs: bool) -> dict[str, float]:
+    properties = [f"{SYNC_SETTING}={SYNC_VALUES[syncs]}"]
+    with running(options.port, properties=properties) as cluster, contextlib.ExitStack() as stack:
+        cluster.create_topic("user-actions", options.partitions, configs=[("retention.ms", "-1")])
+        gateway = Gateway(cluster, stack)
+        # The creation of the logs must not delay the measured fsyncs.
+        os.sync()
+        write(gateway.port, 10, options.rate, paced(2), 128)
+        latencies: list[float] = []
+        before = gateway.seconds
+        events = write(gateway.port, 10, options.rate, options.seconds, 128, latencies)
+        return {
+            P50: 1000 * statistics.median(latencies),
+            "gateway CPU time per event, µs": 1e6 * (gateway.seconds - before) / events,
+        }
+
+
+def compare_fsync(options: argparse.Namespace, report: Report) -> None:
+    for number in range(options.rounds):
+        announce(f"round {number + 1} of {options.rounds}")
+        without, with_fsync = measure_latency(options, syncs=False), measure_latency(options, syncs=True)
+        for name in without:
+            report.add(f"no fsync: {name}", without[name])
+            report.add(f"fsync: {name}", with_fsync[name])
+        report.add("p50 with fsync / without", with_fsync[P50] / without[P50], at_most=3)
+
+
 def add_options(parser):
     parser.add_argument("--seconds", type=between(0.1, 3600, float), default=10, help="of each load (10)")
+    parser.add_argument("--partitions", type=between(1, 10_000), help="of user-actions; compares fsync with no fsync")
+    parser.add_argument("--rate", type=between(100, 100_000), default=3500, help="events/s, with --partitions (3500)")
+    parser.add_argument("--rounds", type=between(1, 100), default=3, help="with --partitions (3)")
 
 
 def measure(options, report):
+    if options.partitions:
+        return compare_fsync(options, report)
     with running(options.port) as cluster, contextlib.ExitStack() as stack:
         gateways = [Gateway(cluster, stack) for _ in range(2)]
         rest(2)
