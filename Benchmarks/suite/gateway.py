@@ -20,7 +20,7 @@ import time
 from support.platform.gateway import GatewayClient, new_id
 from support.measurement.load import background
 from support.measurement.meter import Meter
-from support.measurement.report import Report
+from support.measurement.report import Failure, Report
 from support.paths import PLATFORM
 from support.ports import free_port
 from support.waiting import until
@@ -170,6 +170,8 @@ def measure_latency(options: argparse.Namespace, syncs: bool) -> dict[str, float
         latencies: list[float] = []
         before = gateway.seconds
         events = write(gateway.port, 10, options.rate, options.seconds, 128, latencies)
+        if events < 0.95 * options.rate * options.seconds:
+            raise Failure(f"the gateway took only {events / options.seconds:,.0f} events/s; lower --rate")
         return {
             P50: 1000 * statistics.median(latencies),
             "gateway CPU time per event, µs": 1e6 * (gateway.seconds - before) / events,
