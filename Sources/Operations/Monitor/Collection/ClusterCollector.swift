@@ -113,7 +113,10 @@ actor ClusterCollector {
       // Apache Kafka can take over two seconds if its coordinator is not yet connected to the leaders.
       await shares.positions(in: observation, by: max(deadline, .now + (confirms ? share * 2 : share)))
     }
-    observation = await MirrorWatch.complete(observation, probes: probes, by: deadline)
+    observation = await MirrorWatch.complete(observation, probes: probes, by: max(deadline, .now + share))
+    // The monitor asks again in its next round.
+    if !confirms || !storageReports.isEmpty { observation.isLossUnknown = false }
+    if observation.isLossUnknown { wantsAnother = true }
     observation.syncRules = syncRules
     let holders = observation.metadata?.replicaHolders
     observation.storage.merge(storageReports.filter { holders?.contains($0.key) != false }) { new, _ in new }

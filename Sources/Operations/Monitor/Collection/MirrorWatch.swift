@@ -4,6 +4,9 @@ import Wire
 
 /// Asks the brokers about their mirrors, their bucket, power losses, share groups and their authentication errors.
 enum MirrorWatch {
+  /// A request's timeout may fire this much before the deadline. A broker without the API fails at once.
+  private static let timerSlack = Duration.milliseconds(50)
+
   /// Adds their answers. The mirrors and the bucket are nil if there are none, or if no broker answers.
   static func complete(
     _ observation: ClusterObservation, probes: [Int32: BrokerProbe], by deadline: ContinuousClock.Instant
@@ -12,6 +15,7 @@ enum MirrorWatch {
     let asked = Set(observation.answers.filter(\.answered).map(\.broker))
     let askedAt = WallClock.milliseconds
     let responses = await responses(of: probes.filter { asked.contains($0.key) }, by: deadline)
+    observation.isLossUnknown = !asked.isEmpty && responses.isEmpty && .now >= deadline - timerSlack
     let reports = responses.values.flatMap { $0.mirrors ?? [] }
     observation.mirrors = reports.isEmpty ? nil : MirrorStatus.all(reports, askedAt: askedAt).map(MirrorView.init)
     let buckets = responses.filter { $0.value.errorCode == 0 }.mapValues(\.bucket)

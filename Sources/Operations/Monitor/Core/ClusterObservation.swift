@@ -169,6 +169,8 @@ public struct ClusterObservation: Sendable, Equatable {
   var power: [Int32: PowerReport] = [:]
   /// By broker. For one that does not answer, the monitor keeps the last report.
   var storage: [Int32: StorageReport] = [:]
+  /// The request for these reports has timed out at every broker, and there is no earlier report.
+  var isLossUnknown = false
   /// By broker. Nil unless all that answer have reported; Apache Kafka never does.
   var shares: [Int32: [ShareReport]]?
   /// Why brokers cannot log in to other nodes.

@@ -26,6 +26,10 @@ extension Judgement {
     }
     if !lost.isEmpty { add("data-loss", "records \(isCertain ? "are" : "may be") lost (\(lost))") }
     if !corrupt.isEmpty { add("data-corrupt", "damaged records await repair (\(corrupt))") }
+    if facts.observation.isLossUnknown {
+      let text = "data loss is unknown, because DescribeLogDirs timed out on every broker"
+      found.append(Finding(code: "loss-unknown", subject: "", severity: .warning, text: text, word: .degraded))
+    }
     return found
   }
 
