@@ -116,12 +116,12 @@ extension HostedPartition {
     return (payload, nil)
   }
 
-  /// Nil unless the slice can go from its file to the socket: it is large and was written a moment ago, or another
-  /// thread has just verified it.
+  /// Nil unless the slice can be sent from its file: it is large and fresh, or another thread has just verified it.
   ///
   /// The socket may read the file later, even after a truncation. So a consumer gets only committed batches. A follower
   /// verifies what it gets, and the place of truncated batches is never used again.
   private func boundOfUnread(_ slice: LogSlice, forFollower: Bool) -> Offset? {
+    guard !log.hasDamageToMend else { return nil }
     if slice.length >= 32 << 10, !log.config.compacts, slice.baseOffset >= log.freshFrom(at: data.wallClock) {
       return forFollower ? log.logEndOffset : highWatermark
     }
