@@ -32,6 +32,11 @@ class Workers:
         batches = {"linger.ms": 100, "batch.size": 16384, "batch.num.messages": 1 if is_alone else 10_000}
         self.producer = Producer(common | batches | {"enable.idempotence": True, "queue.buffering.max.messages": 0})
         own = {"group.id": topic, "share.acknowledgement.mode": "explicit", "max.poll.records": 1 if is_alone else 500}
+        # Nobody polls between the runs, which can be many minutes apart.
+        own["max.poll.interval.ms"] = 86_400_000
+        if is_alone:
+            # Otherwise Apache Kafka reads the header of every batch in the backlog, for each record.
+            own |= {"fetch.max.bytes": 1000, "message.max.bytes": 1000}
         # Acknowledgements wait behind a fetch that finds nothing, as at the end of each run.
         self.members = [ShareConsumer(common | own | {"fetch.wait.max.ms": 100}) for _ in range(count)]
         for member in self.members:
