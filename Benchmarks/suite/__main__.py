@@ -103,7 +103,11 @@ def run(benchmark: types.ModuleType, options: argparse.Namespace, words: list[st
 
 def main(name: str = "--help", *words: str) -> int:
     if name == "--check":
-        return check.run(reports.load(), reports.this_release())
+        try:
+            return check.run(reports.load(), reports.this_release())
+        except Failure as error:
+            print(f"benchmark: {error}", file=sys.stderr)
+            return error.exit_code
     if name not in BENCHMARKS:
         lines = "".join(f"  {one:17}{subject}\n" for one, (_, subject) in BENCHMARKS.items())
         usage = f"Usage: scripts/benchmark NAME [OPTION]...\n\n{lines}\nMore on each: scripts/benchmark NAME --help"

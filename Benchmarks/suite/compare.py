@@ -29,7 +29,7 @@ from .engines import ENGINES, SYNC_SETTING, SYNC_VALUES, Engine, has_kafka, is_i
 from .jit import Figures
 from .options import WRONG_USAGE, announce, between, some_of
 from .trial import JAVA_ROWS, LOADS, OVERLOADED_SECONDS, PROPERTIES, ROWS, Trial
-from .validity import SATURATED
+from .validity import IN_MEMORY, SATURATED
 
 TINY = {"engines": "streamsocial", "seconds": 0.1}
 # If only the producer has a JIT. A producer that is not warm makes our brokers look slower, never quicker.
@@ -158,7 +158,7 @@ def measure(options: argparse.Namespace, report: Report) -> None:
     floors: list[Figures] = []
     with temporary_folder() as folder:
         if any(syncs) and is_in_memory(folder):
-            report.notes.append("TMPDIR is in memory, where fsync costs nothing. The fsync figures mean nothing.")
+            report.notes.append(IN_MEMORY)
         generator = Generator(folder)
         for number in range(options.rounds):
             announce(f"round {number + 1} of {options.rounds}")

@@ -53,6 +53,15 @@ def demand_seconds(before: CompilerTime, after: CompilerTime) -> float:
     return max(after.running - before.running, (after.waiting - before.waiting) / USUAL_WAIT)
 
 
+def await_idle(processes: list[int]) -> None:
+    """Gives the compilers up to a second to finish what a run's setup has queued."""
+    for _ in range(20 if processes else 0):
+        before = total_time(processes)
+        time.sleep(0.05)
+        if total_time(processes) == before:
+            return
+
+
 def is_settled(cores: list[float]) -> bool:
     return len(cores) >= QUIET_RUNS and max(cores[-QUIET_RUNS:]) <= QUIET_CORES
 

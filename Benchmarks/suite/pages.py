@@ -87,7 +87,7 @@ def comparison(stored: list[StoredReport]) -> str:
     lines = [(label, *rows.get(row, [MISSING, MISSING, ""])) for label, row in COMPARISON.items()]
     lost = sum(LOST in remark for *_, remark in rows.values())
     summary = f"Kafka has the better median in {lost} of the full report's {len(rows)} comparisons."
-    return table([("", "StreamSocial", kafka, ""), *lines]) + "\n\n" + summary
+    return table([("", "StreamSocial", kafka, "remark"), *lines]) + "\n\n" + summary
 
 
 def pause(benchmark: str, row: str, stored: list[StoredReport]) -> str:

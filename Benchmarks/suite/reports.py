@@ -11,6 +11,8 @@ from support.paths import ROOT
 from support.measurement.report import Failure, Report
 
 FOLDER = ROOT / "Benchmarks/reports"
+# With more, a comparison mostly shows how each broker copes with waiting for a CPU.
+MOST_OTHER_CORES = 0.5
 
 
 @dataclasses.dataclass(frozen=True)
@@ -58,6 +60,9 @@ class StoredReport:
             reasons.append(f"its build is {self.build}")
         if not re.fullmatch(r"[0-9a-f]{8}", self.commit):
             reasons.append(f"its commit is {self.commit}")
+        other = re.search(r"Other work took (\S+) cores", " ".join(self.notes))
+        if self.benchmark == "one-broker" and other and float(other[1]) > MOST_OTHER_CORES:
+            reasons.append(f"other work took {other[1]} cores")
         return reasons
 
 

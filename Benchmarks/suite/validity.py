@@ -10,6 +10,7 @@ CHECKPOINT_SECONDS = 60
 TAIL_LATENCY = re.compile(r"\bp9\d")
 JIT_NOTE = re.compile(r"(.*): after \d+ s, the JIT had (NOT )?settled")
 SATURATED = "the machine was saturated"
+IN_MEMORY = "TMPDIR is in memory, where fsync costs nothing. The fsync figures mean nothing."
 LOST = "**Kafka wins**"
 
 
@@ -37,6 +38,10 @@ def row_problem(report: StoredReport, row: str) -> str | None:
     """Why none of the row's figures may be published."""
     if TAIL_LATENCY.search(row) and (report.tail_seconds or report.seconds) <= CHECKPOINT_SECONDS:
         return f"tail latency needs a run of more than {CHECKPOINT_SECONDS} s"
+    if report.benchmark == "one-broker" and "least" not in report.columns:
+        return "a median needs --rounds 2 or more"
+    if IN_MEMORY in report.notes and any("fsync" in name for name in (row, *report.columns)):
+        return "fsync needs a TMPDIR on a disk"
     if any(False in jit_verdicts(report, column, row) for column in report.columns if not is_kafka(column)):
         return "the Java client's JIT had not settled"
     return None

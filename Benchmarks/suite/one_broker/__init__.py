@@ -4,7 +4,7 @@
   scripts/benchmark one-broker --engines streamsocial --rows full,full-tls
 
 Both brokers stay up, and take turns. Apache Kafka first repeats the loads until its JIT has settled. A round in which a
-JVM still compiles is repeated for both engines. A load that fails is left out, and sets the exit code. Each run is
+JVM still compiles is repeated. A load that fails or runs out of time is left out, and sets the exit code. Each run is
 appended to a file in .build/benchmarks. The command needs cc, openssl, a JDK, 3 GB in TMPDIR, and about 15 minutes.
 """
 
@@ -20,17 +20,16 @@ from support.measurement.meter import describe_machine
 from support.measurement.report import Failure, Report, rounded
 from support.paths import RELEASE, ROOT
 from support.ports import Ports
-from support.protocol.frames import Closed
 from support.security.tls import Authority
 from support.waiting import until
 
 from ..engines import ENGINES, Engine, is_in_memory, kafka_home, temporary_folder
 from ..options import announce, between, some_of
-from ..validity import CHECKPOINT_SECONDS
+from ..validity import CHECKPOINT_SECONDS, IN_MEMORY
 from .broker import PORTS, Broker
-from .loads import LOADS, TAIL_LOAD, Driver
+from .loads import LOADS, Driver
 from .runs import Run
-from .schedule import WARM_UP, Schedule
+from .schedule import TAIL_LOAD, WARM_UP, Schedule
 
 TINY = {
     "engines": "streamsocial",
@@ -38,8 +37,6 @@ TINY = {
     "seconds": 0.1,
     "tail_seconds": 0.1,
     "rounds": 1,
-    "warm_up": 0,
-    "time_limit": 0,
 }
 
 
@@ -52,8 +49,8 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     add("--seconds", type=between(0.1, 30, float), default=3, help="about, for each run (%(default)s)")
     tail = f"for each run of {TAIL_LOAD} (%(default)s)"
     add("--tail-seconds", type=between(0.1, 3600, float), default=CHECKPOINT_SECONDS + 1, metavar="SECONDS", help=tail)
-    add("--warm-up", type=limit, default=240, metavar="SECONDS", help="at most, for all loads (%(default)s)")
-    add("--time-limit", type=limit, default=920, metavar="SECONDS", help="repeat no round after this (%(default)s)")
+    add("--warm-up", type=limit, default=180, metavar="SECONDS", help="then other loads go first (%(default)s)")
+    add("--time-limit", type=limit, default=880, metavar="SECONDS", help="start no round after this (%(default)s)")
 
 
 def start(options: argparse.Namespace, stack: contextlib.ExitStack, report: Report) -> tuple[Driver, dict[str, Broker]]:
@@ -62,7 +59,7 @@ def start(options: argparse.Namespace, stack: contextlib.ExitStack, report: Repo
         kafka_home()
     folder, ports = stack.enter_context(temporary_folder()), stack.enter_context(Ports(options.port))
     if is_in_memory(folder):
-        report.notes.append("TMPDIR is in memory, where fsync costs nothing. The fsync figures mean nothing.")
+        report.notes.append(IN_MEMORY)
     authority = Authority(folder, "benchmark")
     keystore = authority.certificate("127.0.0.1")
     brokers = {}
@@ -83,7 +80,8 @@ def measure(options: argparse.Namespace, report: Report) -> None:
         subject = f"{schedule.elapsed:3.0f} s, {stage}, {load}, {engine}"
         try:
             found = driver.run(load, brokers[engine], seconds)
-        except (Failure, AssertionError, OSError, Closed) as error:
+        except Exception as error:
+            # Whatever went wrong, the results of the other loads remain valid.
             announce(f"{subject}: FAILED: {error}")
             raise Failure(str(error), getattr(error, "exit_code", 1)) from error
         with raw.open("a") as file:
@@ -96,8 +94,7 @@ def measure(options: argparse.Namespace, report: Report) -> None:
         driver, brokers = start(options, stack, report)
         announce(f"raw results: {raw}")
         schedule = Schedule(options.rows, list(brokers), run)
-        schedule.warm_up(options.warm_up)
-        schedule.measure(options.rounds, options.time_limit, TAIL_LOAD)
+        schedule.measure(options.rounds, options.time_limit, options.warm_up)
     schedule.fill(report, options.rounds)
     report.tail_seconds = options.tail_seconds
     report.document = report.for_programs(describe_machine()) | {"remarks": report.remarks}

@@ -14,6 +14,7 @@ from support.protocol.messages import ask
 from support.waiting import until
 
 from ..engines import KAFKA_VARIABLES, PARTITIONS, SYNC_SETTING, SYNC_VALUES, Engine, kafka_home
+from ..jit import JVM_OPTION
 from ..trial import PROPERTIES, REQUEST_TIMED_OUT
 
 CLUSTER_ID = "c3RyZWFtc29jaWFsLWsxMA"
@@ -62,6 +63,7 @@ class Broker:
         file = folder / "server.properties"
         file.write_text("\n".join([*SETTINGS, *own, ""]))
         self.process = self._launch(file)
+        self.jvms = [self.process.pid] if engine.has_jit else []
 
     def close(self) -> None:
         self.process.kill()
@@ -131,6 +133,7 @@ class Broker:
         if self.engine.has_jit:
             scripts = kafka_home() / "bin"
             variables = KAFKA_VARIABLES | variables | {"LOG_DIR": str(self.folder)}
+            variables["KAFKA_OPTS"] = f"{os.environ.get('KAFKA_OPTS', '')} {JVM_OPTION}"
             words = [scripts / "kafka-storage.sh", "format", "-t", CLUSTER_ID, "-c", file]
             subprocess.run(words, env=variables, stdout=subprocess.DEVNULL, check=True)
             words = [scripts / "kafka-server-start.sh", file]

@@ -25,25 +25,26 @@ from ..options import Pace
 from ..queues import Queue
 from .broker import GROUP, Broker
 from .runs import Run, Usage
+from .schedule import TAIL_LOAD
 
 RECORD_BYTES = 300
 # At full speed, both engines get the same number of records: this many for each of --seconds.
 FULL_RECORDS, PERF_TEST_RECORDS, SHARE_RECORDS = 200_000, 120_000, 500
-TAIL_LOAD = "steady-fsync"
+# The default of newer librdkafka and of Java. Our broker avoids Nagle's delay with TCP_QUICKACK, but Kafka does not.
+CLIENT_PROPERTIES = ("replicas=1", "socket.nagle.disable=true")
 
 
 @contextlib.contextmanager
 def measuring(run: Run, broker: Broker, client: int | None = None, is_java: bool = False) -> Iterator[Usage]:
     """Adds a phase to the run. `client` is a child process that already runs, and may end during the phase."""
-    own_jvm = [broker.process.pid] if broker.engine.has_jit else []
-    jvms = [*own_jvm, client] if client and is_java else own_jvm
+    jvms = [*broker.jvms, client] if client and is_java else broker.jvms
 
     def clocks() -> list[float]:
         ended = resource.getrusage(resource.RUSAGE_CHILDREN)
         running = Meter([client] if client and os.path.exists(f"/proc/{client}") else [])
         return [
             time.monotonic(),
-            Meter([broker.process.pid]).processor_seconds() - jit.total_time(own_jvm).running,
+            Meter([broker.process.pid]).processor_seconds() - jit.total_time(broker.jvms).running,
             ended.ru_utime + ended.ru_stime + running.processor_seconds(),
         ]
 
@@ -99,9 +100,8 @@ class Driver:
             self._write(run, broker, *records, 0, "linger.ms=50", *security)
             run.add_throughput(count, "produce, ")
             with measuring(run, broker) as usage:
-                usage.seconds = self.generator.run("read", *records, "replicas=1", "start.offset=0", *security)[
-                    "seconds"
-                ]
+                read = self.generator.run("read", *records, *CLIENT_PROPERTIES, "start.offset=0", *security)
+                usage.seconds = read["seconds"]
         # Reads come from the page cache, with or without fsync.
         if not broker.has_fsync:
             run.add_throughput(count, "consume, ")
@@ -111,6 +111,7 @@ class Driver:
         run, count, java = Run(), round(PERF_TEST_RECORDS * seconds), self._perf_test
         with broker.temporary_topic() as topic:
             words = f"--topic {topic} --num-records {count} --record-size {RECORD_BYTES} --throughput -1"
+            jit.await_idle([*broker.jvms, java.pid])
             with measuring(run, broker, java.pid, is_java=True) as usage:
                 print("--bootstrap-server", broker.plaintext, words, file=java.stdin, flush=True)
                 output = output_until_ready(java)
@@ -162,15 +163,16 @@ class Driver:
         records = (broker.plaintext, topic, load.partitions + count, RECORD_BYTES)
         rate = load.events_per_second
         written = self._write(run, broker, *records, rate, *load.properties, *properties)
-        self.generator.run("read", *records, "replicas=1", f"start.offset={start}")
+        self.generator.run("read", *records, *CLIENT_PROPERTIES, f"start.offset={start}")
         run.is_overloaded = written["seconds"] > count / rate + trial.OVERLOADED_SECONDS and not Pace.is_tiny
         run.figures["CPU per record, µs"] = run.phases[0].broker / count * 1e6
         run.figures["produce latency p50, ms"] = written["p50_ms"]
         return run, written
 
     def _write(self, run: Run, broker: Broker, *words: object) -> jit.Figures:
-        with self.generator.started("write-on-cue", *words, "replicas=1") as process:
+        with self.generator.started("write-on-cue", *words, *CLIENT_PROPERTIES) as process:
             self.generator.await_readiness(process)
+            jit.await_idle(broker.jvms)
             with measuring(run, broker, process.pid) as usage:
                 result = self.generator.result(process)
                 usage.seconds = result["seconds"]

@@ -54,16 +54,6 @@ class Run:
 Round = dict[str, Run]
 
 
-def is_settled(round_: Round) -> bool:
-    return all(run.jit_cores <= jit.QUIET_CORES for run in round_.values())
-
-
-def counted(rounds: list[Round], wanted: int) -> list[Round]:
-    """The settled rounds. If they are too few, all rounds are shown, and `validity` keeps them from being published."""
-    settled = list(filter(is_settled, rounds))
-    return settled if len(settled) >= min(wanted, FEWEST_ROUNDS) else rounds
-
-
 def remark(label: str, rounds: list[Round]) -> str:
     engines = {name: [one[name] for one in rounds] for name in rounds[0]}
     parts = []

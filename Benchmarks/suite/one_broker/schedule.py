@@ -1,17 +1,20 @@
 """Decides which load runs next: the warm-up, the alternating rounds, and the repetition of unsettled rounds."""
 
 import collections
-import math
 import time
 from collections.abc import Callable
 
-from support.measurement.report import Failure, Report
+from support.measurement.report import LIMIT_MISSED, Failure, Report
 
 from .. import jit
 from . import runs
 from .runs import Round, Run
 
 WARM_UP = "warm-up"
+# A round of this load takes as long as a round of all others.
+TAIL_LOAD = "steady-fsync"
+# Each needs code of its own, which takes a JVM minutes to compile and can deoptimize that of the other loads.
+LATE_LOADS = ("full-tls", "transactions", "share-group", "perf-test")
 
 
 class Schedule:
@@ -26,90 +29,93 @@ class Schedule:
     ) -> None:
         self.engines, self.run, self.clock = engines, run, clock
         self.began = clock()
-        self.warm_up_seconds = 0.0
-        # For each load that has not failed.
+        # The settled rounds of each load that has not failed.
         self.rounds: dict[str, list[Round]] = {load: [] for load in loads}
-        self.round_seconds: dict[str, float] = {}
-        self.steps: collections.Counter[str] = collections.Counter()
-        # The loads whose last measurement found the JIT busy.
-        self.compiling: set[str] = set()
+        self.round_seconds: dict[str, float] = collections.defaultdict(float)
+        self.warm_up_seconds: dict[str, float] = {}
+        # For each load: the engines that must warm up before its next round.
+        self.cold = {load: list(engines) for load in loads}
         # For each load and engine: the compilers' cores in each run of the warm-up.
-        self.warm_ups: dict[tuple[str, str], list[float]] = {(load, one): [] for load in loads for one in engines}
+        self.warm_ups: dict[tuple[str, str], list[float]] = collections.defaultdict(list)
         self.failures: dict[tuple[str, str], Failure] = {}
 
     @property
     def elapsed(self) -> float:
         return self.clock() - self.began
 
-    def warm_up(self, limit_seconds: float) -> None:
-        """Each engine runs each load once. The last engine, which has the JVM, then repeats the unsettled loads."""
-        pending = list(self.warm_ups)
-        while pending:
-            load, engine = pending.pop(0)
-            cores = self.warm_ups[load, engine]
-            if (not cores or self.elapsed < limit_seconds) and (run := self._try(load, engine, WARM_UP)):
-                cores.append(run.jit_cores)
-                if engine == self.engines[-1] and any(cores) and not jit.is_settled(cores):
-                    pending.append((load, engine))
-        self.warm_up_seconds = self.elapsed
-
-    def measure(self, wanted: int, limit_seconds: float, long_load: str = "") -> None:
-        """A round of `long_load` takes as long as many others, so its last one runs at the end, if time is left."""
-        for number in range(1, wanted + 1):
-            for load in list(self.rounds):
-                if not (load == long_load and number == wanted > runs.FEWEST_ROUNDS):
-                    self._advance(load)
-
-        def settled(load: str) -> int:
-            return sum(map(runs.is_settled, self.rounds[load]))
-
-        def needs_round(load: str) -> bool:
-            return settled(load) < wanted and self.elapsed + self.round_seconds[load] <= limit_seconds
-
-        def turn(load: str) -> float:
-            if load == long_load:
-                return 0 if settled(load) < runs.FEWEST_ROUNDS else math.inf
-            return self.steps[load]
-
-        while loads := list(filter(needs_round, self.rounds)):
-            self._advance(min(loads, key=turn))
+    def measure(self, wanted: int, limit_seconds: float, patience_seconds: float) -> None:
+        """Finishes the README's loads first, and then one late load at a time. So a lack of time costs few rows."""
+        fewest = min(wanted, runs.FEWEST_ROUNDS)
+        early = {load: fewest if load == TAIL_LOAD else wanted for load in self.rounds if load not in LATE_LOADS}
+        # These warm up together, because a load with few requests is quiet even in a cold JVM.
+        while self.elapsed < min(patience_seconds, limit_seconds) and any(self.cold[load] for load in early):
+            for load in early:
+                self._warm_up(load)
+        self._repeat(early, limit_seconds)
+        for load in LATE_LOADS:
+            self._repeat({load: fewest}, min(self.elapsed + patience_seconds, limit_seconds))
+        self._repeat(dict.fromkeys(LATE_LOADS, wanted), limit_seconds)
+        self._repeat({TAIL_LOAD: wanted}, limit_seconds)
 
     def fill(self, report: Report, wanted: int) -> None:
         report.has_ratio = True
-        for load, every in self.rounds.items():
-            rounds = runs.counted(every, wanted)
+        for load, rounds in self.rounds.items():
+            if len(rounds) < min(wanted, runs.FEWEST_ROUNDS):
+                report.notes.append(f"`{load}` is left out, because too few rounds settled within `--time-limit`.")
+                report.exit_code = LIMIT_MISSED
+                continue
             runs.add_rows(report, load, rounds)
             for engine in self.engines:
                 self._note_jit(report, load, engine, max(one[engine].jit_cores for one in rounds))
-            if (settled := sum(map(runs.is_settled, every))) < wanted:
-                report.notes.append(f"`{load}` completed {settled} of {wanted} settled rounds within the time limit.")
+            if len(rounds) < wanted:
+                report.notes.append(f"`{load}` completed {len(rounds)} of {wanted} rounds within `--time-limit`.")
         for (load, engine), failure in self.failures.items():
             report.notes.append(f"`{load}` is left out, because it failed on {engine}: {failure}")
-            report.exit_code = max(report.exit_code, failure.exit_code)
-        report.is_partial = bool(self.failures and self.rounds)
+        report.exit_code = max((failure.exit_code for failure in self.failures.values()), default=report.exit_code)
+        report.is_partial = bool(report.exit_code and report.rows)
 
     def _note_jit(self, report: Report, load: str, engine: str, cores: float) -> None:
         if any(warm_up := self.warm_ups[load, engine]) or cores:
-            evidence = {"warm_up_seconds": self.warm_up_seconds, "first_jit_cores": warm_up[0], "jit_cores": cores}
-            report.notes.append(jit.describe(f"{engine}, {load}", evidence | {"jit_settled": cores <= jit.QUIET_CORES}))
+            evidence = {"warm_up_seconds": self.warm_up_seconds[load], "first_jit_cores": warm_up[0]}
+            evidence |= {"jit_cores": cores, "jit_settled": cores <= jit.QUIET_CORES}
+            report.notes.append(jit.describe(f"{engine}, {load}", evidence))
 
-    def _advance(self, load: str) -> None:
-        """After an unsettled round, the warm-up continues until a run is quiet."""
-        self.steps[load] += 1
-        if load not in self.compiling:
-            self._run_round(load)
-        elif (run := self._try(load, self.engines[-1], WARM_UP)) and run.jit_cores <= jit.QUIET_CORES:
-            self.compiling.remove(load)
+    def _repeat(self, wanted: dict[str, int], deadline: float) -> None:
+        """The loads take turns until each has its rounds, or has no time for another."""
+        pending = collections.deque(wanted)
+        while pending:
+            load = pending.popleft()
+            has_time = self.elapsed + self.round_seconds[load] < deadline
+            if has_time and load in self.rounds and len(self.rounds[load]) < wanted[load]:
+                if self.cold[load]:
+                    self._warm_up(load)
+                else:
+                    self._run_round(load)
+                pending.append(load)
+
+    def _warm_up(self, load: str) -> None:
+        """One run on each cold engine. Without a JVM, that is enough."""
+        for engine in list(self.cold[load]):
+            cores = self.warm_ups[load, engine]
+            if run := self._try(load, engine, WARM_UP):
+                cores.append(run.jit_cores)
+            if not run or not any(cores) or jit.is_settled(cores):
+                self.cold[load].remove(engine)
 
     def _run_round(self, load: str) -> None:
-        number, began = len(self.rounds[load]), self.clock()
-        order = self.engines[:: -1 if number % 2 else 1]
-        found = {engine: run for engine in order if (run := self._try(load, engine, f"round {number + 1}"))}
-        if load in self.rounds:
-            self.rounds[load].append({engine: found[engine] for engine in self.engines})
-            self.round_seconds[load] = self.clock() - began
-            if not runs.is_settled(found):
-                self.compiling.add(load)
+        """An unsettled run ends the round. The last engine has the JVM, so it begins the first one."""
+        number, began = len(self.rounds[load]) + 1, self.elapsed
+        found: Round = {}
+        for engine in self.engines[:: -1 if number % 2 else 1]:
+            if not (run := self._try(load, engine, f"round {number}")):
+                return
+            found[engine] = run
+            self.round_seconds[load] = (self.elapsed - began) / len(found) * len(self.engines)
+            if run.jit_cores > jit.QUIET_CORES:
+                self.cold[load].append(engine)
+                return
+        self.warm_up_seconds.setdefault(load, began)
+        self.rounds[load].append({engine: found[engine] for engine in self.engines})
 
     def _try(self, load: str, engine: str, stage: str) -> Run | None:
         try:

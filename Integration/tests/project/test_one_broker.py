@@ -5,20 +5,20 @@ import sys
 
 import pytest
 
-from support.measurement.report import WRONG_EVENTS, Failure, Report
+from support.measurement.report import LIMIT_MISSED, WRONG_EVENTS, Failure, Report
 from support.paths import ROOT
 
 sys.path.append(str(ROOT / "Benchmarks"))
 
 from suite import check, jit, pages, reports, validity  # noqa: E402
 from suite.one_broker.runs import Run, Usage, remark  # noqa: E402
-from suite.one_broker.schedule import WARM_UP, Schedule  # noqa: E402
+from suite.one_broker.schedule import TAIL_LOAD, WARM_UP, Schedule  # noqa: E402
 
 OURS, KAFKA = "StreamSocial", "Apache Kafka 4.3"
 CPU = "CPU per record, µs"
 
 
-def measured(compiling=lambda load, stage: 0.01, limit=100, label=CPU):
+def measured(compiling=lambda load, stage: 0.01, limit=100, label=CPU, loads=(TAIL_LOAD, "steady"), rounds=3):
     """Each run takes a second. We cost 20, and Kafka 10, or 1,000 while it compiles."""
     calls = []
 
@@ -28,17 +28,17 @@ def measured(compiling=lambda load, stage: 0.01, limit=100, label=CPU):
         cost = 20 if engine == OURS else 1000 if cores > jit.QUIET_CORES else 10
         return Run({label: cost}, phases=[Usage(seconds=1, compilers=cores)])
 
-    schedule, report = Schedule(["long", "steady"], [OURS, KAFKA], run, clock=lambda: len(calls)), Report()
-    schedule.warm_up(20)
-    schedule.measure(3, limit, "long")
-    schedule.fill(report, 3)
+    schedule, report = Schedule(list(loads), [OURS, KAFKA], run, clock=lambda: len(calls)), Report()
+    schedule.measure(rounds, limit, 20)
+    schedule.fill(report, rounds)
     return calls, report, reports.of_run(["one-broker"], "0.6.0+1a2b3c4d.optimized", "2 cores", report)
 
 
 def test_the_engines_alternate_and_an_unsettled_round_is_replaced():
-    calls, _, stored = measured(lambda load, stage: 0.5 if stage == "round 2" else 0.01)
+    bursts = {("steady", "round 1"): 0.5}
+    calls, _, stored = measured(lambda load, stage: bursts.pop((load, stage), 0.01))
     order = [engine for load, engine, stage in calls if load == "steady" and stage != WARM_UP]
-    assert order == [OURS, KAFKA, KAFKA, OURS] * 2
+    assert order == [KAFKA, KAFKA, OURS, OURS, KAFKA, KAFKA, OURS]
     assert stored.rows[f"steady: {CPU}"] == ["20", "20", "20", "10", "10", "10", "2.00", validity.LOST]
     assert check.run([stored], "0.6", []) == 0
     readme = " ".join(pages.comparison([stored]).split())
@@ -46,16 +46,46 @@ def test_the_engines_alternate_and_an_unsettled_round_is_replaced():
 
 
 def test_a_load_that_never_settles_ends_at_the_time_limit_and_is_not_compared():
-    calls, _, stored = measured(lambda load, stage: 0.5 if load == "steady" else 0.01, limit=50)
-    assert 48 < len(calls) <= 50 and check.run([stored], "0.6", []) == 1
-    valid = validity.publishable(stored)
-    assert pages.compared(f"steady: {CPU}", valid) == [] and pages.compared(f"long: {CPU}", valid)
-    assert any("`long` completed 2 of 3" in note for note in valid.notes)
+    calls, report, stored = measured(lambda load, stage: 0.5 if load == "steady" else 0.01, limit=50)
+    assert len(calls) == 50 and report.exit_code == LIMIT_MISSED and report.is_partial
+    assert list(stored.rows) == [f"{TAIL_LOAD}: {CPU}"] and "`steady` is left out" in stored.notes[-1]
+    assert {stage for load, _, stage in calls if load == "steady"} == {WARM_UP}
+    assert any(f"`{TAIL_LOAD}` completed 2 of 3" in note for note in stored.notes)
 
 
-def test_a_load_that_never_settles_leaves_time_to_repeat_the_long_one():
-    stored = measured(lambda load, stage: 0.5 if load == "steady" or stage == "round 1" else 0.01, limit=50)[2]
-    assert pages.compared(f"long: {CPU}", validity.publishable(stored))
+def test_a_single_settled_round_is_not_compared():
+    _, report, stored = measured(lambda load, stage: 0.5 if stage == "round 2" else 0.01)
+    assert not stored.rows and report.exit_code == LIMIT_MISSED and not report.is_partial
+
+
+def test_a_late_load_that_never_settles_takes_no_rounds_from_the_others():
+    loads = ("steady", "transactions", "perf-test")
+    calls, _, stored = measured(lambda load, stage: 0.5 if load == "transactions" else 0.01, limit=45, loads=loads)
+    assert list(stored.rows) == [f"steady: {CPU}", f"perf-test: {CPU}"]
+    assert calls.index(("steady", OURS, "round 3")) < calls.index(("transactions", KAFKA, WARM_UP))
+
+
+def test_a_comparison_without_ranges_is_not_published():
+    stored = measured(rounds=1)[2]
+    assert stored.rows and not validity.publishable(stored).rows
+
+
+@pytest.mark.parametrize(("cores", "exit_code"), [(0.2, 0), (1.8, 1)])
+def test_a_release_refuses_a_run_on_a_busy_machine(cores, exit_code):
+    stored = measured()[2]
+    stored.notes.append(f"Other work took {cores:.2f} cores meanwhile, which distorts the figures.")
+    assert check.run([stored], "0.6", []) == exit_code
+
+
+def test_a_comparison_without_remarks_is_a_markdown_table():
+    rule = pages.comparison([]).splitlines()[1]
+    assert all("-" in cell for cell in rule.split("|")[1:-1])
+
+
+def test_fsync_in_memory_is_not_published():
+    stored = measured()[2]
+    stored.notes.append(validity.IN_MEMORY)
+    assert list(validity.publishable(stored).rows) == [f"steady: {CPU}"]
 
 
 @pytest.mark.parametrize("failing_stage", [WARM_UP, "round 2"])
@@ -67,7 +97,7 @@ def test_a_failed_load_is_not_retried_and_leaves_the_others(failing_stage):
 
     calls, report, stored = measured(compiling)
     assert [call for call in calls if call[0] == "steady"][-1] == ("steady", KAFKA, failing_stage)
-    assert list(stored.rows) == [f"long: {CPU}"] and "a record is missing" in stored.notes[-1]
+    assert list(stored.rows) == [f"{TAIL_LOAD}: {CPU}"] and "a record is missing" in stored.notes[-1]
     assert report.exit_code == WRONG_EVENTS and report.is_partial
 
 
