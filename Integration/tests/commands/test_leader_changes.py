@@ -24,6 +24,7 @@ from support.waiting import until
 pytestmark = pytest.mark.embedded_only
 
 NOT_LEADER_OR_FOLLOWER, COORDINATOR_LOAD_IN_PROGRESS, NOT_COORDINATOR, OFFSET_NOT_AVAILABLE = 6, 14, 16, 78
+DESCRIBE_LOG_DIRS = 35
 # The part of each response that has the error code.
 ROWS = {
     ListOffsetsResponse: lambda response: response.topics[0].partitions[0],
@@ -39,6 +40,8 @@ class Proxy(socketserver.StreamRequestHandler):
         with contextlib.suppress(OSError), socket.create_connection(self.server.target) as broker:
             responses = broker.makefile("rb")
             while request := read_frame(self.rfile):
+                if int.from_bytes(request[:2]) == self.server.dropped_api:
+                    continue
                 broker.sendall(framed(request))
                 self.wfile.write(framed(self.with_fault(request, read_frame(responses))))
 
@@ -69,6 +72,7 @@ def proxy(scratch):
     port, controller = free_port(), free_port()
     proxy = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Proxy)
     proxy.target, proxy.daemon_threads, proxy.faults = ("127.0.0.1", port), True, {}
+    proxy.dropped_api = None
     proxy.address = f"127.0.0.1:{proxy.server_address[1]}"
     nodes = Nodes(scratch)
     nodes.configure(
@@ -120,3 +124,10 @@ def test_a_leader_change_does_not_change_the_output(proxy, command, kind, code):
     proxy.faults = {kind.API_KEY: (kind, code)}
     assert output(proxy, command) == expected
     assert not proxy.faults
+
+
+@pytest.mark.long
+def test_status_is_not_healthy_without_a_report_on_data_loss(proxy, monkeypatch):
+    monkeypatch.setattr(proxy, "dropped_api", DESCRIBE_LOG_DIRS)
+    ended = run(PROGRAM, "status", "-b", proxy.address)
+    assert ended.code == 10 and "data loss is unknown" in ended.text, ended.text
