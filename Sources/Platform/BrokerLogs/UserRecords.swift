@@ -45,12 +45,14 @@ package struct UserRecords: Sendable {
     for record in sorted[own] ?? [] { try deletions.note(record, of: own) }
     let blanking = Blanking(deletions, now: 0)
     var values: [[UInt8]] = []
+    var seen: Set<EventDigest> = []
     for partition in partitions {
       for record in sorted[partition] ?? [] {
         let blanked = try blanking.blank(record, of: partition) ?? record
-        if let value = blanked.value, Self.owner(of: blanked) == user {
-          values.append(Self.sanction(in: value) ?? value)
-        }
+        guard let value = blanked.value, Self.owner(of: blanked) == user else { continue }
+        // A retry or a repeated import stores an event again.
+        if let event = try? Event(json: value), !seen.insert(EventDigest(of: event)).inserted { continue }
+        values.append(Self.sanction(in: value) ?? value)
       }
     }
     return values
