@@ -12,7 +12,9 @@ import time
 import confluent_kafka
 import pytest
 
+from support import commands
 from support.api import API
+from support.paths import PLATFORM
 from support.platform import society
 from support.platform.gateway import new_id
 from support.platform.platform_processes import Gateway
@@ -113,6 +115,13 @@ def test_notifications_expire_only_with_a_retention(site):
     assert inbox()[0] == ["follow"]
 
 
+def test_a_retention_must_outlast_the_retries_of_the_webhook(tmp_path):
+    options = ["--notification-retention", 3, "-b", f"127.0.0.1:{free_port()}", "--data-dir", tmp_path]
+    ended = commands.run(PLATFORM, "consumer", "notifications", *options)
+    assert ended.code == 2
+    assert "--notification-retention must be between 4 and" in ended.error
+
+
 @pytest.mark.long
 def test_verify_compares_a_large_partition_in_shards(site):
     first = [event("follow", user, target_id=1) for user in range(100, 140)]
@@ -155,6 +164,13 @@ def test_concurrent_exports_have_each_event_once_and_in_order(small_cluster, gat
     with concurrent.futures.ThreadPoolExecutor(30) as pool:
         for user, ids in zip(users, pool.map(export, users), strict=True):
             assert ids == [one["id"] for one in events if one["user_id"] == user]
+
+
+def test_an_export_has_a_repeated_event_once(small_cluster, gateway):
+    first, second = (event("post", 7, text="hello") for _ in range(2))
+    produce(small_cluster, [first, second, first, dict(reversed(second.items()))])
+    lines = map(json.loads, API(gateway.port).ask("GET", "/v1/users/7/export", None, 120).body.splitlines())
+    assert [line for line in lines if "type" in line] == [first, second]
 
 
 @pytest.mark.long
