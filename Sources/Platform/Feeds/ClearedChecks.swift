@@ -5,7 +5,7 @@ import Visibility
 
 /// Remembers for up to two seconds which checks about third parties found nothing. Gateways refuse nearly all reactions
 /// across blocks and second claims to handles, and looking for these on every page would cost as much as the page.
-/// Replies, the viewer's own blocks and mutes, deletions and sanctions never depend on it.
+/// Replies, shares, the viewer's own blocks and mutes, deletions and sanctions never depend on it.
 ///
 /// It also holds the caches of expensive counts.
 public final class ClearedChecks: Sendable {

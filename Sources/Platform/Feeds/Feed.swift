@@ -47,7 +47,6 @@ struct Feed {
   func relations(for shares: [Reaction], comments: [PostFacts] = [], counting: Set<PostID> = []) throws(DatabaseError)
     -> Relations
   {
-    let shares = cleared?.open(shares) { .reaction($0) } ?? shares
     var open = comments.filter { !counting.contains($0.post) }
     // The others still need the first posts of their threads, whose authors may have locks.
     let parents = Array(Set(comments.compactMap(\.about)).subtracting(open.compactMap(\.about)))
@@ -64,7 +63,6 @@ struct Feed {
     }
     // A restriction that was loaded for one comment also judges the others of its thread.
     if !open.isEmpty, open.count < comments.count { try view.addTies(around: comments, to: &around) }
-    for share in shares { cleared?.note(.reaction(share), isClear: around.counts(share)) }
     return around
   }
 
