@@ -2,16 +2,21 @@
 
 import concurrent.futures
 import contextlib
+import json
 import os
 import pathlib
 import re
 import signal
+import time
 
+import confluent_kafka
 import pytest
 
 from support.api import API
 from support.cluster import Cluster
 from support.platform import society
+from support.platform.gateway import new_id
+from support.platform.platform_processes import Consumer, Gateway
 from support.ports import free_port
 from support.services.postgres import Machine, Postgres, address
 from support.waiting import until
@@ -142,6 +147,20 @@ def test_no_cache_shows_a_hidden_reply(site):
         until(lambda: showing() == targets, 60, "the reply is shown")
         site.send("hide", "host", post_id=reply)
         assert showing() == []
+
+
+def test_no_cache_shows_a_share_that_raced_a_block(site):
+    post = site.send("post", "author", text="shared")
+    partition = int(post["at"].removeprefix("user-actions-").split("@")[0])
+    producer = confluent_kafka.Producer({"bootstrap.servers": site.cluster.bootstrap})
+    for sharer in ("sharer-1", "sharer-2", "sharer-3"):
+        block = {"id": new_id(time.time() - 1), "type": "block", "user_id": "author", "target_id": sharer}
+        site.send("share", sharer, post_id=post["post_id"])
+        assert site.texts(f"/v1/users/{sharer}/posts") == ["shared"]
+        producer.produce("user-actions", json.dumps(block), partition=partition)
+        assert producer.flush(60) == 0
+        until(lambda sharer=sharer: sharer in site.gateway.get("/v1/users/author/blocks")["blocks"], 60, "a block")
+        assert site.texts(f"/v1/users/{sharer}/posts") == []
 
 
 @pytest.mark.long
@@ -300,3 +319,61 @@ def test_a_gateway_that_starts_in_an_outage_checks_standbys_against_the_log(tmp_
         until(lambda: statuses() == {503} and work(stale)[0] > 200, 60, "the promoted standby is rejected")
         site.cluster.start(1)
         until(lambda: statuses() == {200}, 120, "the consumers have replayed the block")
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("absence", ["frozen", "stopped"])
+def test_a_failover_undoes_no_block_that_the_gateway_has_not_seen(start_cluster, monkeypatch, absence):
+    cluster = start_cluster(brokers=1)
+    with contextlib.ExitStack() as stack:
+        primary = stack.enter_context(contextlib.closing(Postgres(free_port(), None, SETTINGS)))
+        primary.sql("CREATE EXTENSION pg_stat_statements")
+        standby = stack.enter_context(contextlib.closing(Postgres(free_port(), primary, SETTINGS)))
+        monkeypatch.setenv("STREAMSOCIAL_DATABASE", address(primary.port, standby.port))
+        consumer = Consumer("timeline", cluster, cluster.directory)
+        stack.callback(consumer.kill)
+        gateway = Gateway(cluster.bootstrap, cluster.directory)
+        stack.callback(gateway.kill)
+        other = Gateway(cluster.bootstrap, cluster.directory)
+        stack.callback(other.kill)
+
+        def posts(client):
+            status, _, answer = client.ask("GET", "/v1/users/reader/timeline")
+            return None if status == 503 else len(answer["posts"])
+
+        def is_rejected():
+            assert posts(gateway) is None
+            return work(standby)[0] > 100
+
+        other.post({"type": "follow", "user_id": "reader", "target_id": "author"})
+        other.post({"type": "post", "user_id": "author", "text": "hello"})
+        until(lambda: posts(gateway) == 1, 60, "the post is shown")
+        consumer.end()
+        served = attempts(gateway, "served")
+        until(lambda: posts(gateway) and attempts(gateway, "served") > served, 60, "the standby has caught up")
+        standby.kill()
+        other.post({"type": "block", "user_id": "author", "target_id": "reader"})
+        gateway.kill()
+        gateway.start()
+        until(lambda: posts(gateway) == 1, 60, "a healthy primary serves despite consumer lag")
+
+        gateway.process.send_signal(signal.SIGSTOP)
+        consumer.start()
+        until(lambda: posts(other) == 0, 60, "the primary has the block")
+        consumer.end()
+        other.kill()
+        primary.kill()
+        standby.start()
+        if absence == "frozen":
+            gateway.process.send_signal(signal.SIGCONT)
+            until(is_rejected, 60, "the standby is rejected")
+            standby.promote()
+        else:
+            gateway.kill()
+            standby.promote()
+            gateway.start()
+        standby.sql("SELECT pg_stat_statements_reset()")
+        until(is_rejected, 60, "the new primary is rejected")
+        consumer.start()
+        until(lambda: posts(gateway) is not None, 60, "the consumer has replayed the block")
+        assert posts(gateway) == 0

@@ -27,10 +27,13 @@ extension PostgresStore {
   package func reviseFailoverFloor(
     _ revise: (FailoverFloor.Offsets?, FailoverFloor.Offsets) throws -> FailoverFloor.Offsets
   ) throws {
+    let epoch = pool.epoch
     guard let cursors = try staleCursors() else { return }
     let old = failoverFloor.withLock { $0?.offsets }
     let new = try revise(old, cursors.offsets)
-    failoverFloor.withLock { $0?.replace(old, with: new) }
+    failoverFloor.withLock { floor in
+      if pool.epoch == epoch { floor?.replace(old, with: new) }
+    }
   }
 
   func rejectStaleServer() throws(DatabaseError) {

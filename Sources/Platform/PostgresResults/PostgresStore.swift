@@ -16,6 +16,8 @@ public final class PostgresStore: Sendable, CustomStringConvertible {
   private let cursors = Mutex<[Sink: (cache: CursorCache, epoch: Int)]>([:])
   /// Nil unless it is enforced.
   let failoverFloor = Mutex<FailoverFloor?>(nil)
+  /// The last server that supplied the timeline's cursors.
+  private let lastServer = Mutex<(epoch: Int, isPrimary: Bool, recoveryLSN: Int64?)>((-1, true, nil))
   let router = Mutex(ReplicaRouter())
 
   /// Connects in the background.
@@ -175,10 +177,38 @@ extension PostgresStore: ResultStore {
       throw error
     }
     cursors.withLock { [cache] in $0[sink] = (cache, epoch) }
+    if sink == .timeline, isFailingOver { resetFloorIfCommitsMayBeLost(epoch: epoch, isPrimary: isPrimary) }
     if sink == .timeline, pool.epoch == epoch {
       failoverFloor.withLock { [cache] in $0?.observe(cache.offsets, epoch: epoch, isPrimary: isPrimary) }
     }
     return cache
+  }
+
+  /// A standby, or a primary after a promotion or crash, may lack commits that this process has never seen. Only the log
+  /// can supply its floor. A reconnection keeps the floor, so that consumer lag alone rejects no reads.
+  private func resetFloorIfCommitsMayBeLost(epoch: Int, isPrimary: Bool) {
+    if lastServer.withLock({ $0.epoch == epoch && $0.isPrimary == isPrimary }) { return }
+    let lsn: Int64? = isPrimary ? try? recoveryLSN() : nil
+    lastServer.withLock { last in
+      guard pool.epoch == epoch, last.epoch != epoch || last.isPrimary != isPrimary else { return }
+      let isIntact = lsn != nil && (lsn == 0 || lsn == last.recoveryLSN)
+      // One reset covers an outage, so the promotion does not interrupt reads again.
+      let needsReset = last.isPrimary && !isIntact
+      last = (epoch, isPrimary, lsn)
+      guard needsReset else { return }
+      failoverFloor.withLock { floor in
+        floor = FailoverFloor()
+        // Otherwise the new floor would trust the first primary.
+        floor?.observe([:], epoch: epoch, isPrimary: false)
+      }
+    }
+  }
+
+  /// Where the primary's WAL replay ended, or 0 if it started without recovery.
+  private func recoveryLSN() throws(DatabaseError) -> Int64 {
+    try pool.with { server throws(DatabaseError) in
+      try server.run("SELECT coalesce(pg_last_wal_replay_lsn() - '0/0'::pg_lsn, 0)::bigint").integer(0)
+    }
   }
 
   package func asides(of sink: Sink, only partitions: Set<PartitionName>?, limit: Int) throws(DatabaseError)

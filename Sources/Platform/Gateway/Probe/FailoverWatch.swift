@@ -11,10 +11,20 @@ struct FailoverWatch: Sendable {
 
   /// Runs until its task is cancelled.
   func run() async {
-    let logs = BrokerLogs(servers: bootstrapServers, clientID: "streamsocial-gateway")
     while !Task.isCancelled {
+      if store.isFailingOver { await followFailover() }
+      try? await Task.sleep(for: .milliseconds(100))
+    }
+  }
+
+  private func followFailover() async {
+    // A broker may have failed together with the primary, so connections are new and timeouts are short.
+    let logs = BrokerLogs(
+      servers: bootstrapServers, clientID: "streamsocial-gateway",
+      timeouts: .init(silence: .seconds(1), recovery: .seconds(5)))
+    while store.isFailingOver, !Task.isCancelled {
       // After an error the floor stays, and with it the rejection of reads.
-      if store.isFailingOver { try? await WorkerThread.run { try reviseFloor(from: logs) } }
+      try? await WorkerThread.run { try reviseFloor(from: logs) }
       try? await Task.sleep(for: .milliseconds(250))
     }
   }
