@@ -211,7 +211,7 @@ extension World {
 
   // A moderator is quicker than the gateways, of which two write each end.
   try world.decide(.impose, .user(2))
-  try world.send(together: ends + ends)
+  try world.send(together: ends + ends, at: world.now + 500)
   #expect(try !world.isSuspended(1))
   #expect(try world.isSuspended(2))
   try world.decide(.lift, .user(1))
