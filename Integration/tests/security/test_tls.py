@@ -47,7 +47,8 @@ def kcat(servers, settings, *words, given=b""):
 def test_clients_write_and_read_with_tls(brokers, authority):
     """confluent-kafka reads by TLS what kcat has written by TLS. The plain listener has the same records."""
     lines = [b"%d %s" % (number, b"x" * number * 37) for number in range(2000)]
-    kcat(brokers.servers(), trusting(authority), "-P", "-t", "encrypted", "-p", "0", given=b"\n".join(lines))
+    ordered = {**trusting(authority), "enable.idempotence": "true"}
+    kcat(brokers.servers(), ordered, "-P", "-t", "encrypted", "-p", "0", given=b"\n".join(lines))
     for settings in ({"bootstrap.servers": brokers.servers(), **trusting(authority)},
                      {"bootstrap.servers": brokers.servers("CLIENTS")}):
         consumer = confluent_kafka.Consumer({"group.id": "readers", **settings})
