@@ -35,13 +35,14 @@ enum Losses {
     return remaining.isEmpty ? .success : .unhealthy
   }
 
-  /// Empty for a cluster that records no losses, and for a principal that may not list them.
-  static func reported(by cluster: RemoteCluster) async -> [DataLossView] {
+  /// Empty for a cluster that records no losses. Nil if the request fails or is denied at every broker.
+  static func reported(by cluster: RemoteCluster) async -> [DataLossView]? {
     let reports = try? await cluster.ask { access in
       let answers = access.sendToAll(DescribeLogDirsRequest.forMirrors, versions: 2...Int16.max)
-      return answers.compactMap { try? $0.get().storage?.losses }
+      return answers.compactMap { try? $0.get() }.filter { $0.errorCode == 0 }.map { $0.storage?.losses }
     }
-    return LossSet(merging: reports ?? []).lost.map { DataLossView($0) }
+    guard let reports, !reports.isEmpty else { return nil }
+    return LossSet(merging: reports.compactMap { $0 }).lost.map { DataLossView($0) }
   }
 
   private static func versions(in reports: [Int32: StorageReport]) -> [LossSet.Version] {

@@ -64,7 +64,8 @@ enum MirrorSwitch {
     options.keepsDeleted = arguments[keepsDeleted]
     options.depth = arguments[quick] ? .newest : .everything
     let reverse = options.aborts ? nil : try await reverseDefinition(of: definition, session, source.cluster)
-    let losses = options.aborts ? [] : await lostRanges(of: definition, in: [source.cluster, session.cluster])
+    let clusters: [RemoteCluster] = options.aborts ? [] : [source.cluster, session.cluster]
+    let (losses, areLossesKnown) = await lostRanges(of: definition, in: clusters)
     let outcome = try pair.run(Switchover(definition, options, timeoutMilliseconds: pair.timeoutMilliseconds)).outcome
     guard !options.aborts else {
       session.show(["aborted": true], or: ["Aborted. The source takes writes, and this cluster follows it."])
@@ -75,11 +76,14 @@ enum MirrorSwitch {
     if reversal?.follows == true {
       await MirrorCreation.leaveNote(of: source.cluster, at: session.cluster, called: "The new source")
     }
-    let lossNotes = MirrorSession.naming("Unacknowledged data loss from before the switch", losses).map {
+    var lossNotes = MirrorSession.naming("Unacknowledged data loss from before the switch", losses).map {
       "\($0) To review it: \(session.place.command("losses"))"
     }
-    let isNothingLost = outcome.isNothingLost && losses.isEmpty
-    let verdict = headline(outcome, hasLosses: !losses.isEmpty)
+    if !areLossesKnown {
+      lossNotes.append("Earlier data loss is unknown: run `losses` on both clusters, which needs Describe on each.")
+    }
+    let isNothingLost = outcome.isNothingLost && losses.isEmpty && areLossesKnown
+    let verdict = headline(outcome, hasLosses: !losses.isEmpty, areLossesKnown: areLossesKnown)
     let notes = lossNotes + details(outcome) + (reversal?.lines ?? [])
     let pause: Double? = outcome.pauseMilliseconds.map { Double($0) / 1000 }
     session.show(
@@ -95,16 +99,19 @@ enum MirrorSwitch {
   }
 
   /// The unacknowledged losses in the mirror's topics. A comparison cannot find a hole that both clusters have.
-  private static func lostRanges(of definition: MirrorDefinition, in clusters: [RemoteCluster]) async -> [String] {
-    var losses: [DataLossView] = []
-    for cluster in clusters { losses += await Losses.reported(by: cluster) }
+  private static func lostRanges(of definition: MirrorDefinition, in clusters: [RemoteCluster]) async
+    -> (ranges: [String], areKnown: Bool)
+  {
+    var reports: [[DataLossView]?] = []
+    for cluster in clusters { reports.append(await Losses.reported(by: cluster)) }
+    let losses: [DataLossView] = reports.flatMap { $0 ?? [] }
     let mirrored = losses.filter { $0.group == nil && ($0.topic.isEmpty || definition.copies(topic: $0.topic)) }
-    return Set(mirrored.map(\.place)).sorted()
+    return (Set(mirrored.map(\.place)).sorted(), reports.allSatisfy { $0 != nil })
   }
 
-  private static func headline(_ outcome: Switchover.Outcome, hasLosses: Bool) -> String {
+  private static func headline(_ outcome: Switchover.Outcome, hasLosses: Bool, areLossesKnown: Bool) -> String {
     if outcome.isNothingLost, hasLosses { return "Switched, but data loss was reported before." }
-    if outcome.isNothingLost { return "Switched, nothing lost." }
+    if outcome.isNothingLost, areLossesKnown { return "Switched, nothing lost." }
     if outcome.writtenAfterSwitch.isEmpty { return "Switched, but not everything could be checked." }
     return "Switched, but somebody still writes to the source. Its last records are missing here: "
       + "\(outcome.writtenAfterSwitch.listed)."
