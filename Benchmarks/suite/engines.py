@@ -27,7 +27,7 @@ KAFKA_PROPERTIES = (
 )
 # Apache Kafka's default of 9 s would be most of its pause.
 SHORT_SESSION = ("broker.session.timeout.ms=1500", "broker.heartbeat.interval.ms=300")
-KAFKA_VARIABLES = {"KAFKA_HEAP_OPTS": "-Xmx1G -Xms1G", "KAFKA_JVM_PERFORMANCE_OPTS": "", "KAFKA_OPTS": JVM_OPTION}
+KAFKA_VARIABLES = {"KAFKA_HEAP_OPTS": "-Xmx1G -Xms1G", "KAFKA_JVM_PERFORMANCE_OPTS": "", "KAFKA_OPTS": ""}
 SYNC_SETTING = "log.flush.interval.messages"
 # Its value for brokers that sync before they acknowledge, and for those that do not.
 SYNC_VALUES = {True: "1", False: str(2**63 - 1)}
@@ -81,6 +81,13 @@ def kafka_home() -> pathlib.Path:
     return pathlib.Path(os.environ.get("KAFKA_HOME", "")).absolute()
 
 
+def kafka_environment() -> dict[str, str]:
+    """The user's JVM options or else Apache Kafka's defaults, plus the option that makes the JIT measurable."""
+    variables = {name: os.environ.get(name, value) for name, value in KAFKA_VARIABLES.items()}
+    variables["KAFKA_OPTS"] += f" {JVM_OPTION}"
+    return variables
+
+
 @dataclasses.dataclass(frozen=True)
 class Engine:
     """A build of ours, or Apache Kafka with its default settings. The programs in `folder` start it."""
@@ -115,5 +122,5 @@ class Engine:
             kafka_metrics=False,
             platform=False if b"--gateway-port" in subprocess.check_output([program, "up", "--help"]) else None,
             properties=["auto.create.topics.enable=true", f"num.partitions={PARTITIONS}", *own, *properties],
-            environment={name: os.environ.get(name, value) for name, value in KAFKA_VARIABLES.items() if self.has_jit},
+            environment=kafka_environment() if self.has_jit else {},
         )

@@ -13,8 +13,7 @@ from support.protocol.frames import Closed, Connection
 from support.protocol.messages import ask
 from support.waiting import until
 
-from ..engines import KAFKA_VARIABLES, PARTITIONS, SYNC_SETTING, SYNC_VALUES, Engine, kafka_home
-from ..jit import JVM_OPTION
+from ..engines import PARTITIONS, SYNC_SETTING, SYNC_VALUES, Engine, kafka_environment, kafka_home
 from ..trial import PROPERTIES, REQUEST_TIMED_OUT
 
 CLUSTER_ID = "c3RyZWFtc29jaWFsLWsxMA"
@@ -132,8 +131,7 @@ class Broker:
         variables = dict(os.environ)
         if self.engine.has_jit:
             scripts = kafka_home() / "bin"
-            variables = KAFKA_VARIABLES | variables | {"LOG_DIR": str(self.folder)}
-            variables["KAFKA_OPTS"] = f"{os.environ.get('KAFKA_OPTS', '')} {JVM_OPTION}"
+            variables |= kafka_environment() | {"LOG_DIR": str(self.folder)}
             words = [scripts / "kafka-storage.sh", "format", "-t", CLUSTER_ID, "-c", file]
             subprocess.run(words, env=variables, stdout=subprocess.DEVNULL, check=True)
             words = [scripts / "kafka-server-start.sh", file]

@@ -30,8 +30,7 @@ from .schedule import TAIL_LOAD
 RECORD_BYTES = 300
 # At full speed, both engines get the same number of records: this many for each of --seconds.
 FULL_RECORDS, PERF_TEST_RECORDS, SHARE_RECORDS = 200_000, 120_000, 500
-# The default of newer librdkafka and of Java. Our broker avoids Nagle's delay with TCP_QUICKACK, but Kafka does not.
-CLIENT_PROPERTIES = ("replicas=1", "socket.nagle.disable=true")
+CLIENT_PROPERTIES = ("replicas=1",)
 
 
 @contextlib.contextmanager

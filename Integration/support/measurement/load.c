@@ -427,6 +427,8 @@ int main(int count, char **words) {
   rd_kafka_conf_t *settings = rd_kafka_conf_new();
   set(settings, "bootstrap.servers", words[2]);
   set(settings, "log_level", "2");
+  // As in Java and newer librdkafka. Our broker avoids Nagle's delay with TCP_QUICKACK, but Apache Kafka does not.
+  set(settings, "socket.nagle.disable", "true");
   if (writes) {
     set(settings, "acks", "all");
     set(settings, "enable.idempotence", "true");
