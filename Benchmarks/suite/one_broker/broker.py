@@ -27,6 +27,8 @@ SETTINGS = (
     "controller.listener.names=CONTROLLER",
     "listener.security.protocol.map=PLAINTEXT:PLAINTEXT,SSL:SSL,CONTROLLER:PLAINTEXT",
     "ssl.keystore.type=PEM",
+    # Otherwise Apache Kafka would choose AES-256, and our broker the cheaper AES-128.
+    "ssl.cipher.suites=TLS_AES_128_GCM_SHA256",
     "auto.create.topics.enable=false",
     "min.insync.replicas=1",
     "offsets.topic.replication.factor=1",

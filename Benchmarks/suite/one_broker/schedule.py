@@ -14,7 +14,8 @@ WARM_UP = "warm-up"
 # A round of this load takes as long as a round of all others.
 TAIL_LOAD = "steady-fsync"
 # Each needs code of its own, which takes a JVM minutes to compile and can deoptimize that of the other loads.
-LATE_LOADS = ("full-tls", "transactions", "share-group", "perf-test")
+# Those that take longest come last.
+LATE_LOADS = ("full-tls", "perf-test", "transactions", "share-group")
 
 
 class Schedule:

@@ -59,9 +59,9 @@ def test_a_single_settled_round_is_not_compared():
 
 
 def test_a_late_load_that_never_settles_takes_no_rounds_from_the_others():
-    loads = ("steady", "transactions", "perf-test")
+    loads = ("steady", "transactions", "share-group")
     calls, _, stored = measured(lambda load, stage: 0.5 if load == "transactions" else 0.01, limit=45, loads=loads)
-    assert list(stored.rows) == [f"steady: {CPU}", f"perf-test: {CPU}"]
+    assert list(stored.rows) == [f"steady: {CPU}", f"share-group: {CPU}"]
     assert calls.index(("steady", OURS, "round 3")) < calls.index(("transactions", KAFKA, WARM_UP))
 
 
