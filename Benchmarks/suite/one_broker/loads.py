@@ -24,7 +24,7 @@ from ..engines import PARTITIONS
 from ..options import Pace
 from ..queues import Queue
 from .broker import GROUP, Broker
-from .runs import Run, Usage
+from .runs import Run, Usage, fell_behind
 from .schedule import TAIL_LOAD
 
 RECORD_BYTES = 300
@@ -163,7 +163,7 @@ class Driver:
         rate = load.events_per_second
         written = self._write(run, broker, *records, rate, *load.properties, *properties)
         self.generator.run("read", *records, *CLIENT_PROPERTIES, f"start.offset={start}")
-        run.is_overloaded = written["seconds"] > count / rate + trial.OVERLOADED_SECONDS and not Pace.is_tiny
+        run.is_overloaded = fell_behind(written["seconds"], count / rate) and not Pace.is_tiny
         run.figures["CPU per record, µs"] = run.phases[0].broker / count * 1e6
         run.figures["produce latency p50, ms"] = written["p50_ms"]
         return run, written

@@ -54,6 +54,11 @@ class Run:
 Round = dict[str, Run]
 
 
+def fell_behind(seconds: float, scheduled_seconds: float) -> bool:
+    """Then latency measures the client's backlog, which depends on the run's length. The last records get 0.1 s."""
+    return seconds > 1.02 * scheduled_seconds + 0.1
+
+
 def remark(label: str, rounds: list[Round]) -> str:
     engines = {name: [one[name] for one in rounds] for name in rounds[0]}
     parts = []

@@ -11,7 +11,7 @@ from support.paths import ROOT
 sys.path.append(str(ROOT / "Benchmarks"))
 
 from suite import check, jit, pages, reports, validity  # noqa: E402
-from suite.one_broker.runs import Run, Usage, remark  # noqa: E402
+from suite.one_broker.runs import Run, Usage, fell_behind, remark  # noqa: E402
 from suite.one_broker.schedule import TAIL_LOAD, WARM_UP, Schedule  # noqa: E402
 
 OURS, KAFKA = "StreamSocial", "Apache Kafka 4.3"
@@ -120,6 +120,10 @@ def test_a_rate_is_marked_if_it_is_lower_or_limited_by_the_client():
     assert remarked((rate(9, 0.3, 1.4), rate(8, 1.1, 0.9))) == f"client-limited on {OURS}"
     assert remarked((rate(7, 0.1, 0.3), rate(8, 0.1, 0.3))) == validity.LOST
     assert remarked((rate(7, 1, 0), rate(8, 1, 0)), (rate(12, 1, 0), rate(8, 1, 0))) == "ranges overlap"
+
+
+def test_a_short_run_that_ends_a_tenth_late_is_overloaded():
+    assert fell_behind(3.3, 3) and not fell_behind(3.05, 3) and not fell_behind(61.3, 61)
 
 
 def test_a_starved_compiler_is_not_quiet():
