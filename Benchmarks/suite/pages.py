@@ -21,22 +21,21 @@ MISSING = "not measured"
 # The README's comparison. For each of its rows, the row in a report of `one-broker`.
 COMPARISON = {
     "**With fsync** (default of `up`), 10,000 records/s: CPU per record, µs": "steady-fsync: CPU per record, µs",
+    "End-to-end latency at that rate, p50, ms": "steady-fsync: end-to-end latency p50, ms",
     "End-to-end latency at that rate, p99, ms": "steady-fsync: end-to-end latency p99, ms",
     "Produce at full speed, records/s": "full-fsync: produce, records/s",
     "**Without fsync** (Kafka's default), 10,000 records/s: CPU per record, µs": "steady: CPU per record, µs",
+    "End-to-end latency without fsync, p50, ms": "steady: end-to-end latency p50, ms",
     "Produce at full speed without fsync, records/s": "full: produce, records/s",
     "Consume at full speed, CPU per record, µs": "full: consume, CPU per record, µs",
 }
-# The README's table. For each of its rows, the row in a report of `compare`.
+# The sentences below that table. For each case, the row in a report of `compare`.
 HEADLINES = {
-    "Produce latency, p50, ms: 10,000 events/s, 7 partitions": "gentle: latency p50, ms",
-    "Produce latency, p50, ms: 3,500 events/s, 1,000 partitions": "spread: latency p50, ms",
-    "Produce latency, p99, ms: 3,500 events/s, 1,000 partitions": "spread: latency p99, ms",
-    "Write throughput with large batches, MB/s": "bulk: MB/s",
+    "{} ms for 10,000 records/s over 7 partitions": "gentle: latency p50, ms",
+    "{} ms for 3,500 records/s over 1,000 partitions": "spread: latency p50, ms",
 }
-# For each of its columns, the column in that report.
-COLUMNS = {"with fsync (default of `up`)": "StreamSocial, fsync", "without fsync": "StreamSocial"}
-# The sentence below that table. For each case: the benchmark, and the row in its report.
+WITH_FSYNC = "StreamSocial, fsync"
+# For each case: the benchmark, and the row in its report.
 PAUSES = {
     "{} ms with 3 brokers": ("failover", "leader: kill until all partitions acknowledge, ms"),
     "{} s with 10,000 partitions": ("partitions", "10,000 partitions, leader killed: longest wait of a client, s"),
@@ -60,16 +59,13 @@ def shown(report: StoredReport) -> str:
     return "\n\n".join(parts + [f"```\n{note}\n```" if "\n" in note else note for note in notes])
 
 
-def headline(row: str, stored: list[StoredReport]) -> list[str]:
-    """All figures are from one run: the longest that has both columns, and the newest among equally long ones."""
-    runs = [one for one in stored if row in one.rows and set(COLUMNS.values()) <= set(one.columns)]
+def headline(row: str, stored: list[StoredReport]) -> str:
+    """The figure with fsync from the longest run, and from the newest among equally long ones."""
+    runs = [one for one in stored if row in one.rows and WITH_FSYNC in one.columns]
     if not runs:
-        return [MISSING, MISSING, ""]
+        return MISSING
     run = max(runs, key=lambda one: one.seconds)
-    figures = [run.rows[row][run.columns.index(column)] or MISSING for column in COLUMNS.values()]
-    # A load at full speed ends after a number of bytes.
-    length = f", {run.seconds:g} s" if run.seconds and "latency" in row else ""
-    return [*figures, f"release {run.release}{length}"]
+    return run.rows[row][run.columns.index(WITH_FSYNC)] or MISSING
 
 
 def compared(row: str, report: StoredReport) -> list[str]:
@@ -95,10 +91,12 @@ def pause(benchmark: str, row: str, stored: list[StoredReport]) -> str:
 
 
 def headlines(stored: list[StoredReport]) -> str:
-    rows = [(label, *headline(row, stored)) for label, row in HEADLINES.items()]
+    latencies = ", and ".join(text.format(headline(row, stored)) for text, row in HEADLINES.items())
     *cases, last = (text.format(pause(*source, stored)) for text, source in PAUSES.items())
-    failover = f"Without fsync, killing a broker pauses writes for {', '.join(cases)}, and {last}."
-    return table([("", *COLUMNS, "run"), *rows]) + "\n\n" + failover
+    return (
+        f"With three brokers, replication factor 3 and fsync, one producer's p50 latency is {latencies}. "
+        f"Without fsync, killing a broker pauses writes for {', '.join(cases)}, and {last}."
+    )
 
 
 def projected(stored: list[StoredReport]) -> str:

@@ -5,7 +5,7 @@
 
 Both brokers stay up, and take turns. Apache Kafka first repeats the loads until its JIT has settled. A round in which a
 JVM still compiles is repeated. A load that fails or runs out of time is left out, and sets the exit code. Each run is
-appended to a file in .build/benchmarks. The command needs cc, openssl, a JDK, 3 GB in TMPDIR, and about 15 minutes.
+appended to a file in .build/benchmarks. The command needs cc, openssl, a JDK, 3 GB in TMPDIR, and about 20 minutes.
 """
 
 import argparse
@@ -50,7 +50,7 @@ def add_options(parser: argparse.ArgumentParser) -> None:
     tail = f"for each run of {TAIL_LOAD} (%(default)s)"
     add("--tail-seconds", type=between(0.1, 3600, float), default=CHECKPOINT_SECONDS + 1, metavar="SECONDS", help=tail)
     add("--warm-up", type=limit, default=180, metavar="SECONDS", help="then other loads go first (%(default)s)")
-    add("--time-limit", type=limit, default=880, metavar="SECONDS", help="start no round after this (%(default)s)")
+    add("--time-limit", type=limit, default=1400, metavar="SECONDS", help="start no round after this (%(default)s)")
 
 
 def start(options: argparse.Namespace, stack: contextlib.ExitStack, report: Report) -> tuple[Driver, dict[str, Broker]]:

@@ -78,13 +78,13 @@ def jit_note(subject: str, is_settled: bool) -> str:
     )
 
 
-def test_a_headline_comes_from_the_longest_run_with_and_without_fsync() -> None:
+def test_a_headline_comes_from_the_longest_run_with_fsync() -> None:
     stored = [
         latencies(5, {"StreamSocial": 1, "StreamSocial, fsync": 2}),
         latencies(70, {"StreamSocial": 3, "StreamSocial, fsync": 4}),
         latencies(90, {"StreamSocial": 5}),
     ]
-    assert "1,000 partitions | 4 | 3 | release 0.5, 70 s |" in words(pages.headlines(stored))
+    assert " 4 ms for 3,500 records/s" in pages.headlines(stored)
 
 
 def test_the_published_figures_are_valid_and_complete() -> None:
