@@ -4,6 +4,13 @@ import Social
 
 /// One partition's results, open for reading. This works while the consumer writes, and also if it is dead.
 final class ResultFile {
+  /// Hashing a whole statement takes about as long as running it, and few have the same length.
+  private struct StatementKey: Hashable {
+    let sql: String
+
+    func hash(into hasher: inout Hasher) { hasher.combine(sql.utf8.count) }
+  }
+
   let partition: PartitionName
   let generation: Int
   /// A damaged file is deleted, and the new one may have the same name.
@@ -12,7 +19,7 @@ final class ResultFile {
   /// The topic's number of partitions. It never changes.
   let partitions: Int32
   /// Compiled statements.
-  private var statements: [String: Statement] = [:]
+  private var statements: [StatementKey: Statement] = [:]
 
   /// Nil if there are no tables yet, or if the generation is not ready for readers.
   init?(_ folder: SinkDirectory, _ partition: PartitionName, generation: Int) throws(DatabaseError) {
@@ -41,10 +48,21 @@ final class ResultFile {
     }
   }
 
+  /// The first one begins a transaction, so a read costs nothing in the files that it does not need.
   func statement(_ sql: String) throws(DatabaseError) -> Statement {
-    if let statement = statements[sql] { return statement }
+    if !connection.isInTransaction { try compiled("BEGIN").run() }
+    return try compiled(sql)
+  }
+
+  fileprivate func endTransaction() {
+    if connection.isInTransaction { try? compiled("ROLLBACK").run() }
+  }
+
+  private func compiled(_ sql: String) throws(DatabaseError) -> Statement {
+    let key = StatementKey(sql: sql)
+    if let statement = statements[key] { return statement }
     let statement = try connection.prepare(FileSeal.expanding(sql))
-    statements[sql] = statement
+    statements[key] = statement
     return statement
   }
 }
@@ -68,8 +86,7 @@ final class ResultFiles: @unchecked Sendable {
   ) throws(DatabaseError) -> Result {
     try refresh()
     let files = partitions.map { $0.sorted().compactMap { open[$0] } } ?? ordered
-    defer { for file in files where file.connection.isInTransaction { try? file.statement("ROLLBACK").run() } }
-    for file in files { try file.statement("BEGIN").run() }
+    defer { for file in files { file.endTransaction() } }
     return try body(files)
   }
 
