@@ -54,6 +54,17 @@ final class KnownFacts: @unchecked Sendable {
   /// Whether the last load has all records that the gateway did not read itself.
   private var hasLoadedAll = false
 
+  /// A slow look-up does not fail, because its events would then pass unchecked.
+  private lazy var storedFacts = SharedLookUp<Event, WriteFacts>(loop, timeout: .milliseconds(250), policy: .overtake) {
+    [unowned self] suspects in
+    let recent = threads.threads(above: suspects)
+    return { [reader, missed = hasLoadedAll ? [:] : starts] in
+      // Results that lack records from before the gateway's start may have a block that has ended.
+      guard missed.isEmpty || Self.reach((try? reader.progress(of: .timeline)) ?? [:], missed) else { return nil }
+      return try? reader.facts(forWriting: suspects, recent: recent)
+    }
+  }
+
   init(_ loop: EventLoop, _ results: ResultPlace, readsLog: Bool) {
     self.loop = loop
     self.readsLog = readsLog
@@ -85,7 +96,10 @@ final class KnownFacts: @unchecked Sendable {
     if readBarrier.learn(ends: ends, askedAt: askedAt) { lookUps?.retryNow() }
   }
 
-  func close() { lookUps?.close() }
+  func close() {
+    lookUps?.close()
+    storedFacts.close()
+  }
 
   /// Reads the results at the start, and again when they have reached the records that the gateway reads itself. Call it
   /// regularly, because they may be unreadable or behind.
@@ -203,15 +217,10 @@ final class KnownFacts: @unchecked Sendable {
     if let asked { return asked.applyRules(to: batch, then: done) }
     let suspects = writeGuard.suspects(in: batch)
     guard !suspects.isEmpty else { return done(batch) }
-    let recent = threads.threads(above: suspects)
     // A record from before the start may have a newer stamp, against which the event would have no effect.
     let mayWait = AskedFacts.now < catchUpDeadline && suspects.contains(where: \.changesAccess)
     if mayWait, starts.isEmpty, let lookUps { return lookUps.soon { [self] in refuseForbidden(in: batch, then: done) } }
-    loop.offload { [reader, missed = hasLoadedAll ? [:] : starts] () -> WriteFacts? in
-      // Results that lack records from before the gateway's start may have a block that has ended.
-      guard missed.isEmpty || Self.reach((try? reader.progress(of: .timeline)) ?? [:], missed) else { return nil }
-      return try? reader.facts(forWriting: suspects, recent: recent)
-    } then: { [self] stored in
+    storedFacts.ask(suspects) { [self] stored in
       if mayWait, stored == nil, !hasLoadedAll, let lookUps {
         return lookUps.soon { [self] in refuseForbidden(in: batch, then: done) }
       }

@@ -3,8 +3,8 @@ import Social
 /// What a gateway knows about the posts, people and handles that some new events concern.
 public struct WriteFacts: Sendable {
   public var relations = Relations()
-  /// The events that are in the results already, so that these are retries.
-  public var stored: Set<EventID> = []
+  /// The events that are in the results already, so that these are retries, by user and id.
+  public var stored: Set<PostID> = []
   /// For wanted handles, the users who have them.
   public var owners: [String: HandleClaim] = [:]
   /// For wanted handles, the active users who have them as their ids.

@@ -107,6 +107,30 @@ import Testing
     loop.run()
     #expect(answered.values == [nil, nil, nil] && answered.queries == [[1]])
   }
+
+  @Test func aSlowQueryIsOvertakenAndStillAnswered() throws {
+    let (loop, answered) = (try EventLoop(), Answered())
+    let lookUp = SharedLookUp<Int, Int>(loop, timeout: .milliseconds(1), policy: .overtake) { [answered] keys in
+      answered.queries.append(keys)
+      return {
+        while keys == [1], !answered.isReleased.load(ordering: .relaxed) {}
+        return keys.reduce(0, +)
+      }
+    }
+    lookUp.ask([1]) {
+      answered.values.append($0)
+      lookUp.close()
+      loop.stop()
+    }
+    for key in [2, 3] {
+      lookUp.ask([key]) {
+        answered.values.append($0)
+        answered.isReleased.store(true, ordering: .relaxed)
+      }
+    }
+    loop.run()
+    #expect(answered.values == [5, 5, 1] && answered.queries == [[1], [2, 3]])
+  }
 }
 
 private final class Answered: @unchecked Sendable {

@@ -44,6 +44,9 @@ import Visibility
   #expect(try objections(.profile([.handle: "Ｓupport"]), .profile([.handle: "Shop"])) == [.handleTaken])
   #expect(try objections(.unlike(post), .delete(earlier.postID), .profile([.handle: "free"])) == [nil])
   #expect(try world.reader.facts(forWriting: [earlier]).objection(to: earlier) == nil, "a retry")
+  let namesake = Event(id: reply.id, user: 2, .comment(post, text: "h"))
+  let beside = try world.reader.facts(forWriting: [Event(id: reply.id, user: 3, .comment(post, text: "c")), namesake])
+  #expect(beside.objection(to: namesake) == .blocked, "another user's retry has the same id")
   #expect(try world.reader.reduceBarriers(into: [Bond.Target]()) { $0.append($2) } == [.post(deleted), .user(2)])
 }
 

@@ -35,8 +35,9 @@ final class UsedIDs {
     }
     guard !doubtful.isEmpty else { return done(batch) }
     stored.ask(doubtful) { used in
+      guard let used, !used.isEmpty else { return done(batch) }
       var batch = batch
-      batch.refuse { used?.contains($0) == true ? .idUsed : nil }
+      batch.refuse { used.contains($0) ? .idUsed : nil }
       done(batch)
     }
   }
@@ -49,7 +50,7 @@ final class UsedIDs {
 
   /// Reserves the ids of a request's events, and refuses those that are taken. Returns the uses by the events' places.
   func reserve(for batch: inout Batch) -> [Int: IDUse] {
-    var uses: [Int: IDUse] = [:]
+    var uses = [Int: IDUse](minimumCapacity: batch.entries.count)
     for place in batch.entries.indices {
       guard case .success(let accepted) = batch.entries[place].result,
         var use = IDUse(accepted.event, partition: accepted.route.partition)

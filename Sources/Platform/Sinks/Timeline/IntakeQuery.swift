@@ -1,5 +1,4 @@
 import Database
-import Language
 import Social
 import Visibility
 
@@ -94,49 +93,5 @@ extension SocialReader {
 
   package func eachDeletedAccount(_ take: (UserID) -> Void) throws(DatabaseError) {
     try view { view throws(DatabaseError) in try view.rows.scan("SELECT user FROM gone") { take($0.user(0)) } }
-  }
-
-  /// `recent` has posts above the events that the results may lack.
-  public func facts(forWriting events: [Event], recent: Threads = Threads()) throws(DatabaseError) -> WriteFacts {
-    try view { view throws(DatabaseError) in try view.facts(forWriting: events, recent: recent) }
-  }
-}
-
-extension TimelineView {
-  fileprivate func facts(forWriting events: [Event], recent: Threads) throws(DatabaseError) -> WriteFacts {
-    var facts = WriteFacts()
-    let named = events.filter { $0.topic == .userActions }.compactMap(\.about)
-    var threads = try threads(above: named + named.map(recent.top))
-    threads.parents.merge(recent.parents.filter { !threads.tops.contains($0.key) }) { stored, _ in stored }
-    threads.tops.formUnion(recent.tops.filter { threads.parents[$0] == nil })
-    facts.relations.threads = threads
-    let reactions = events.flatMap { event in
-      facts.posts(above: event).map { Reaction(event.user, to: .post($0), at: 0) }
-    }
-    facts.relations = try relations(
-      for: reactions, deletionsOf: reactions.compactMap(\.post) + events.compactMap(\.restored),
-      sanctionsOf: events.flatMap(WriteFacts.sanctionable))
-    facts.relations.threads = threads
-    try addAudiences(forWriting: events, to: &facts.relations)
-    let retries = try rows.own(
-      """
-      SELECT 1 FROM post WHERE user = ?1 AND id = ?2
-      UNION ALL SELECT 1 FROM bond WHERE user = ?1 AND kind = \(bond: .like) AND target = ?3 AND id = ?2
-      """, each: events.filter(\.isPublishing), { [$0.user, $0.id, ($0.about ?? $0.postID) as PostID] },
-      read: { event, _ in event.id })
-    facts.stored = Set(retries)
-    try addOrder(forWriting: events, to: &facts)
-    facts.hasStoredFacts = true
-
-    let handles = events.compactMap { WriteFacts.handle(in: $0) }.filter { !$0.isEmpty }
-    let ids: [[UserID]] = handles.map { handle in [handle, Spelling.caseless(handle)].compactMap { UserID($0) } }
-    let known = try active(among: Set(ids.joined()))
-    let rivals = try claims(toHandles: handles)
-    for (place, handle) in handles.enumerated() {
-      facts.owners[handle] = HandleClaim.winner(of: rivals[place])
-      facts.namesakes[handle] = ids[place].first { known.contains($0) }
-    }
-    if !handles.isEmpty { facts.handles = try handleFacts(forWriting: events) }
-    return facts
   }
 }

@@ -186,29 +186,6 @@ extension TimelineView {
     let stored = try follows(of: owner, by: found.relations.counterparts(of: owner))
     return stored.filter { found.relations.isRemoved($0) }.map(\.user)
   }
-
-  /// Adds what the owners of these events' threads allow their users. `relations` has the blocks with the authors of
-  /// the posts that the events are about.
-  func addAudiences(forWriting events: [Event], to relations: inout Relations) throws(DatabaseError) {
-    var tops: [PostID] = []
-    var ties: [Bond] = []
-    var blocks: Set<Bond> = []
-    for event in events where event.isPublishing {
-      guard let post = event.about else { continue }
-      let top = relations.threads.top(of: post)
-      tops.append(top)
-      // Nobody may share a private post.
-      if event.type == .share { continue }
-      ties += Bond.sides(ofFollow: event.user, top.author)
-      // A reply limit may admit those whom the owner follows.
-      if event.type == .comment { ties += Bond.sides(ofFollow: top.author, event.user) }
-      if top.author != post.author { blocks.formUnion(Reaction(event.user, to: .post(top), at: 0).blocks) }
-    }
-    let found = RelationRows()
-    found.relations = relations
-    try rows.run(found.restrictions(of: tops) + [found.states(of: ties), found.blocks(blocks)])
-    relations = found.relations
-  }
 }
 
 extension SocialReader {

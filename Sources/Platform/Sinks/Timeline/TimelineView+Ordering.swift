@@ -4,6 +4,24 @@ import Visibility
 
 /// The look-ups for `OrderingRules`.
 extension TimelineView {
+  /// The last-writer-wins events that consumers will drop as duplicates. `facts` has the values that they overwrite.
+  func retries(among events: [Event], given facts: WriteFacts) throws(DatabaseError) -> Set<PostID> {
+    // Most of them are first follows and likes, which cannot be retries.
+    let repeats = events.filter { event in
+      if event.type == .follow { return Bond.of(event).flatMap { facts.relations.bonds[$0.bond] } != nil }
+      var mayRepeat = event.changesAccess
+      event.forEachRegister { if facts.registers.versions[$0] != nil { mayRepeat = true } }
+      return mayRepeat
+    }
+    if repeats.isEmpty { return [] }
+    return Set(zip(repeats, try rows.firstDigests(forIDsOf: repeats)).compactMap { $1 == nil ? nil : $0.postID })
+  }
+}
+
+/// Collects the rows of several look-ups in one `Registers`.
+final class RegisterRows {
+  private(set) var found = Registers()
+
   private static let bondStampQuery = """
     SELECT stamp, 1 FROM bond WHERE user = ?1 AND kind = ?2 AND target = ?3
     UNION ALL SELECT stamp, 0 FROM ended WHERE user = ?1 AND kind = ?2 AND target = ?3
@@ -11,38 +29,9 @@ extension TimelineView {
   private static let shareStampQuery =
     "SELECT stamp, 1 FROM post INDEXED BY post_share WHERE user = ?1 AND kind = \(post: .share) AND about = ?2"
 
-  /// Adds the stored stamps that these events must not precede, and finds the retries among them.
-  func addOrder(forWriting events: [Event], to facts: inout WriteFacts) throws(DatabaseError) {
-    let registers = try self.registers(writtenBy: events)
-    facts.registers = registers
-    let bonds = events.flatMap(\.relatedBonds)
-    let found = RelationRows()
-    found.relations = facts.relations
-    if !bonds.isEmpty {
-      try rows.run([
-        found.locks(of: bonds.filter { $0.kind == .lock }.map(\.user)),
-        found.states(of: bonds.filter { $0.kind != .lock }), found.blocks(Set(bonds.filter { $0.kind == .block })),
-      ])
-    }
-    facts.relations = found.relations
-    // Most of them are first follows and likes, which cannot be retries.
-    let repeats = events.filter { event in
-      if event.type == .follow { return Bond.of(event).flatMap { found.relations.bonds[$0.bond] } != nil }
-      var mayRepeat = event.changesAccess
-      event.forEachRegister { if registers.versions[$0] != nil { mayRepeat = true } }
-      return mayRepeat
-    }
-    if repeats.isEmpty { return }
-    for (event, digest) in zip(repeats, try rows.firstDigests(forIDsOf: repeats)) where digest != nil {
-      facts.retries.insert(event.postID)
-    }
-  }
-
-  private func registers(writtenBy events: [Event]) throws(DatabaseError) -> Registers {
+  func written(by events: [Event]) -> [LookUp] {
     var wanted: Set<Register> = []
     for event in events { event.forEachRegister { wanted.insert($0) } }
-    var found = Registers()
-    if wanted.isEmpty { return found }
     var keys: [String: [(register: Register, key: [any QueryValue])]] = [:]
     for register in wanted {
       func ask(_ sql: String, _ key: any QueryValue...) { keys[sql, default: []].append((register, key)) }
@@ -57,8 +46,8 @@ extension TimelineView {
         ask("SELECT stamp, 0 FROM profile WHERE user = ?1 AND part = ?2", user, part.rawValue)
       }
     }
-    let lookUps = keys.map { sql, asked in
-      LookUp(sql, asked.map { $0.key }, isOwn: true) { place, row in
+    return keys.map { sql, asked in
+      LookUp(sql, asked.map { $0.key }, isOwn: true) { [self] place, row in
         let register = asked[place].register
         let holds = row.integer(1) == 1
         // A stored bond that holds is newer than its last end.
@@ -66,7 +55,5 @@ extension TimelineView {
         found.set(register, stamp: row.integer(0), holds: holds)
       }
     }
-    try rows.run(lookUps)
-    return found
   }
 }

@@ -28,7 +28,7 @@ extension WriteFacts {
   /// Why a new event is refused. The present decides, because a client can put any time into an id.
   public func objection(to event: Event) -> Objection? {
     let mayBeRetry = event.type == .post || Reaction(event, at: 0) != nil
-    if event.isImported || mayBeRetry && stored.contains(event.id) { return nil }
+    if event.isImported || mayBeRetry && stored.contains(event.postID) { return nil }
     var isSuspended = relations.isSuspended(event.initiator)
     if flaw("a suspended user may write") { isSuspended = false }
     if event.needsGoodStanding, isSuspended { return .suspended }
