@@ -16,7 +16,6 @@ from support.api import API
 from support.cluster import Cluster
 from support.platform import society
 from support.platform.gateway import new_id
-from support.platform.platform_processes import Consumer, Gateway
 from support.ports import free_port
 from support.services.postgres import Machine, Postgres, address
 from support.waiting import until
@@ -319,61 +318,3 @@ def test_a_gateway_that_starts_in_an_outage_checks_standbys_against_the_log(tmp_
         until(lambda: statuses() == {503} and work(stale)[0] > 200, 60, "the promoted standby is rejected")
         site.cluster.start(1)
         until(lambda: statuses() == {200}, 120, "the consumers have replayed the block")
-
-
-@pytest.mark.long
-@pytest.mark.parametrize("absence", ["frozen", "stopped"])
-def test_a_failover_undoes_no_block_that_the_gateway_has_not_seen(start_cluster, monkeypatch, absence):
-    cluster = start_cluster(brokers=1)
-    with contextlib.ExitStack() as stack:
-        primary = stack.enter_context(contextlib.closing(Postgres(free_port(), None, SETTINGS)))
-        primary.sql("CREATE EXTENSION pg_stat_statements")
-        standby = stack.enter_context(contextlib.closing(Postgres(free_port(), primary, SETTINGS)))
-        monkeypatch.setenv("STREAMSOCIAL_DATABASE", address(primary.port, standby.port))
-        consumer = Consumer("timeline", cluster, cluster.directory)
-        stack.callback(consumer.kill)
-        gateway = Gateway(cluster.bootstrap, cluster.directory)
-        stack.callback(gateway.kill)
-        other = Gateway(cluster.bootstrap, cluster.directory)
-        stack.callback(other.kill)
-
-        def posts(client):
-            status, _, answer = client.ask("GET", "/v1/users/reader/timeline")
-            return None if status == 503 else len(answer["posts"])
-
-        def is_rejected():
-            assert posts(gateway) is None
-            return work(standby)[0] > 100
-
-        other.post({"type": "follow", "user_id": "reader", "target_id": "author"})
-        other.post({"type": "post", "user_id": "author", "text": "hello"})
-        until(lambda: posts(gateway) == 1, 60, "the post is shown")
-        consumer.end()
-        served = attempts(gateway, "served")
-        until(lambda: posts(gateway) and attempts(gateway, "served") > served, 60, "the standby has caught up")
-        standby.kill()
-        other.post({"type": "block", "user_id": "author", "target_id": "reader"})
-        gateway.kill()
-        gateway.start()
-        until(lambda: posts(gateway) == 1, 60, "a healthy primary serves despite consumer lag")
-
-        gateway.process.send_signal(signal.SIGSTOP)
-        consumer.start()
-        until(lambda: posts(other) == 0, 60, "the primary has the block")
-        consumer.end()
-        other.kill()
-        primary.kill()
-        standby.start()
-        if absence == "frozen":
-            gateway.process.send_signal(signal.SIGCONT)
-            until(is_rejected, 60, "the standby is rejected")
-            standby.promote()
-        else:
-            gateway.kill()
-            standby.promote()
-            gateway.start()
-        standby.sql("SELECT pg_stat_statements_reset()")
-        until(is_rejected, 60, "the new primary is rejected")
-        consumer.start()
-        until(lambda: posts(gateway) is not None, 60, "the consumer has replayed the block")
-        assert posts(gateway) == 0

@@ -10,6 +10,9 @@ public final class PostgresConnection {
   var isAbandoned: () -> Bool = { false }
   /// Every further call fails.
   public private(set) var isLost = false
+  /// For the platform's failover check: whether the server has passed it for good, or else when it last did.
+  package var isVerifiedPrimary = false
+  package var checkedAt: ContinuousClock.Instant?
 
   private let handle: OpaquePointer
   private let server: String

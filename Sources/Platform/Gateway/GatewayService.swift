@@ -41,6 +41,7 @@ final class GatewayService: @unchecked Sendable {
   private let deletions = DeletionWatch()
   private var saveUpgrade: Task<Void, Never>?
   private var deletionSearch: Task<Void, Never>?
+  private let failoverFloor = FailoverFloor()
   private var failoverWatch: Task<Void, Never>?
   /// Stream requests that arrived before the log was read. They wait, because after an error browsers do not reconnect.
   private var early: [(HTTPRequest, HTTPResponder)] = []
@@ -53,7 +54,7 @@ final class GatewayService: @unchecked Sendable {
     _ options: GatewayOptions, _ loop: EventLoop, _ server: HTTPServer, _ answers: Answers, _ reader: SocialReader,
     say: @escaping @Sendable (String) -> Void, failed: @escaping @Sendable (GatewayError) -> Void
   ) {
-    reader.place.database?.enforceFailoverFloor()
+    reader.place.database?.enforce(failoverFloor)
     self.loop = loop
     self.server = server
     self.answers = answers
@@ -111,9 +112,9 @@ final class GatewayService: @unchecked Sendable {
       intake?.textLimits = textLimits
       intake?.textCheck = textCheck
       intake?.onBookmark = { [answers] partition, offset in answers.lastBookmarks[partition] = offset }
-      if let store = reader.place.database {
-        let watch = FailoverWatch(store: store, counts: counts, bootstrapServers: bootstrapServers)
-        failoverWatch = Task.detached { await watch.run() }
+      failoverWatch = Task.detached { [failoverFloor, servers = bootstrapServers] in
+        var search = FloorSearch(servers: servers, counts: counts)
+        await failoverFloor.serve { try await search.floor(from: $0) }
       }
       guard servesStreams else { return doWithoutLog() }
       serveLogEnds(counts)

@@ -39,6 +39,10 @@ struct CursorCache {
     return true
   }
 
+  func reaches(_ offsets: [PartitionName: Int64]) -> Bool {
+    offsets.allSatisfy { (progress[$0.key]?.next ?? 0) >= $0.value }
+  }
+
   /// Whether these results contain every event that the others do.
   func covers(_ other: CursorCache) -> Bool {
     guard generation.number == other.generation.number else { return generation.number > other.generation.number }

@@ -1,57 +1,121 @@
 import Database
+import Libc
 import Postgres
 import Sinks
 import Synchronization
 
-/// Keeps a server that lacks recent commits from undoing blocks, locks and deletions. See `FailoverFloor`.
+/// Keeps a server that lacks commits from undoing blocks, locks and deletions.
+///
+/// A server may answer a read only if it has every such event that was in the log when the read began. A primary must
+/// pass this check only once after each start, because later events take effect there first. It is then *verified*.
 extension PostgresStore {
-  /// The caller must then call `reviseFailoverFloor` regularly.
-  package func enforceFailoverFloor() { failoverFloor.withLock { $0 = $0 ?? FailoverFloor() } }
-
-  /// Whether reads are checked against the floor. Does not block.
-  package var isFailingOver: Bool {
-    let (hasPrimary, epoch) = (pool.hasPrimary, pool.epoch)
-    return failoverFloor.withLock { floor in floor.map { !hasPrimary || $0.trustedEpoch != epoch } ?? false }
+  struct Failover {
+    /// Nil unless the check is enforced.
+    var floor: FailoverFloor?
+    /// The incarnation of the last verified primary that this process has used. Empty if it has used an unverified
+    /// primary since.
+    var primary: String?
+    var isVerifying = false
   }
 
-  /// Whether any server has reached the floor.
+  /// Lets the statements of one request share a check.
+  static let requestStart = TaskLocal<ContinuousClock.Instant?>(wrappedValue: nil)
+
+  package func enforce(_ floor: FailoverFloor) { failover.withLock { $0.floor = floor } }
+
+  /// Whether any server passes the check.
   package func hasCurrentServer() -> Bool {
-    guard isFailingOver else { return true }
-    let result: Result<Void, DatabaseError> = readPreferringReplica(.timeline) { _ in
-      Result { () throws(DatabaseError) in try rejectStaleServer() }
+    func check() -> Result<Void, DatabaseError> {
+      Result { () throws(DatabaseError) in try withReadConnection { _ in } }
     }
+    let result = pool.hasPrimary ? check() : readPreferringReplica(.timeline) { _ in check() }
     return (try? result.get()) != nil
   }
 
-  /// If the chosen server is below the floor, `revise` gets the floor and the server's cursors, and returns a new floor.
-  package func reviseFailoverFloor(
-    _ revise: (FailoverFloor.Offsets?, FailoverFloor.Offsets) throws -> FailoverFloor.Offsets
-  ) throws {
-    let epoch = pool.epoch
-    guard let cursors = try staleCursors() else { return }
-    let old = failoverFloor.withLock { $0?.offsets }
-    let new = try revise(old, cursors.offsets)
-    failoverFloor.withLock { floor in
-      if pool.epoch == epoch { floor?.replace(old, with: new) }
+  /// The result is cached per connection, because an address can lead to another server at any time.
+  func rejectIfStale(_ server: PostgresConnection) throws(DatabaseError) {
+    guard let floor = failover.withLock({ $0.floor }) else { return }
+    let start = Self.requestStart.get() ?? .now
+    if let checkedAt = server.checkedAt, checkedAt >= start { return }
+    if pool.hasPrimary {
+      if isVerified(server) { return }
+      startVerification(floor)
     }
+    guard let cursors = try timelineCursors(on: server) else { return }
+    guard let required = floor.current(from: cursors.offsets) else {
+      throw .away(
+        "the database may lack recent blocks or deletions, and the log has not been checked yet. Check the brokers")
+    }
+    if !cursors.reaches(required), try timelineCursors(on: server)?.reaches(required) != true {
+      throw .away(
+        pool.hasPrimary
+          ? "the primary lacks recent blocks or deletions. Reads resume when the timeline consumer has applied them"
+          : "the primary is unavailable, and the standby lacks recent blocks or deletions. Restart the primary, or promote a standby"
+      )
+    }
+    server.checkedAt = start
   }
 
-  func rejectStaleServer() throws(DatabaseError) {
-    guard try staleCursors() != nil else { return }
-    throw .away(
-      pool.hasPrimary
-        ? "the primary may have lost recent blocks or deletions. Reads resume when the timeline consumer has replayed them"
-        : "the primary is unavailable, and the standby may lack recent blocks or deletions. Restart the primary, or promote a standby"
-    )
+  /// Nil without a ready generation. All reads that depend on visibility then fail anyway.
+  private func timelineCursors(on server: PostgresConnection) throws(DatabaseError) -> CursorCache? {
+    guard let timeline = try generations(of: .timeline, server).current(.timeline) else { return nil }
+    var cursors = CursorCache(timeline)
+    _ = try cursors.refresh(from: server)
+    return cursors
   }
 
-  func isStale(_ timeline: CursorCache) -> Bool {
-    isFailingOver && failoverFloor.withLock { $0?.admits(timeline.offsets) == false }
+  // MARK: - Verified primaries
+
+  /// Lets gateways start or reconnect while the brokers are down or the consumers lag. PostgreSQL empties an unlogged
+  /// table after a crash or promotion.
+  var markAsVerified: String {
+    """
+    CREATE UNLOGGED TABLE IF NOT EXISTS \(catalog).verified(incarnation text PRIMARY KEY);
+    INSERT INTO \(catalog).verified VALUES (\(incarnation)) ON CONFLICT DO NOTHING;
+    """
   }
 
-  private func staleCursors() throws(DatabaseError) -> CursorCache? {
-    guard isFailingOver, let timeline = try current(.timeline) else { return nil }
-    let cursors = try readCursors(of: timeline)
-    return isStale(cursors) ? cursors : nil
+  /// Changes with a clean restart, during which another server may have been the primary, and with a restored dump.
+  private var incarnation: String {
+    "format('%s %s', extract(epoch FROM pg_postmaster_start_time()), '\(catalog).verified'::regclass::oid)"
+  }
+
+  private func isVerified(_ server: PostgresConnection) -> Bool {
+    if server.isVerifiedPrimary { return true }
+    let sql = "SELECT incarnation FROM \(catalog).verified WHERE incarnation = \(incarnation)"
+    guard let rows = try? server.run(sql), rows.count == 1 else { return false }
+    let found = rows.text(0)
+    // A deposed primary that still runs keeps its mark, so a process that has used another one ignores it.
+    server.isVerifiedPrimary = failover.withLock { state in
+      state.primary = state.primary ?? found
+      return state.primary == found
+    }
+    return server.isVerifiedPrimary
+  }
+
+  /// After a failure, the next read starts it again.
+  private func startVerification(_ floor: FailoverFloor) {
+    guard !failover.withLock({ exchange(&$0.isVerifying, with: true) }) else { return }
+    let failure = startThread { [self] in
+      try? pool.with(primary: true) { server throws(DatabaseError) in try verify(server, floor) }
+      failover.withLock { $0.isVerifying = false }
+    }
+    if failure != 0 { failover.withLock { $0.isVerifying = false } }
+  }
+
+  private func verify(_ server: PostgresConnection, _ floor: FailoverFloor) throws(DatabaseError) {
+    let epoch = pool.epoch
+    var target: FailoverFloor.Offsets?
+    while pool.epoch == epoch, !isVerified(server), let cursors = try timelineCursors(on: server) {
+      failover.withLock { $0.primary = "" }
+      // The target never rises, or a busy log would outrun the consumers. It falls if the log loses its end.
+      target = floor.current(from: cursors.offsets)?.merging(target ?? [:]) { min($0, $1) } ?? target
+      if let target, cursors.reaches(target) {
+        try server.execute(markAsVerified)
+        let primary = try server.run("SELECT \(incarnation)").text(0)
+        return failover.withLock { $0.primary = primary }
+      }
+      usleep(100_000)
+    }
   }
 }

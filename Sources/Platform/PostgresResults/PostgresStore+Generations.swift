@@ -63,6 +63,7 @@ extension PostgresStore {
       part text, name text, version int NOT NULL, errors bigint NOT NULL, trouble text, seen timestamptz NOT NULL,
       PRIMARY KEY (part, name)) WITH (fillfactor = 20);
     CREATE TABLE model(author bytea NOT NULL, weights bytea NOT NULL, place int PRIMARY KEY);
+    \(markAsVerified)
     SET LOCAL citus.enable_schema_based_sharding TO DEFAULT;
     """
   }

@@ -19,18 +19,25 @@ extension PostgresStore {
   package func readPreferringReplica<Value>(_ sink: Sink, _ body: (SinkProgress) -> Result<Value, DatabaseError>)
     -> Result<Value, DatabaseError>
   {
+    Self.requestStart.withValue(.now) { readOnOneServer(sink, body) }
+  }
+
+  private func readOnOneServer<Value>(_ sink: Sink, _ body: (SinkProgress) -> Result<Value, DatabaseError>)
+    -> Result<Value, DatabaseError>
+  {
     for _ in 0..<3 {
-      let epoch = pool.epoch
+      let (epoch, hasPrimary) = (pool.epoch, pool.hasPrimary)
       let result: Result<Value, DatabaseError>
       do throws(DatabaseError) {
         let ready = try readyGenerations()
         var barrier: [CursorCache] = []
         // The timeline's results have the blocks, locks and deletions for all sinks.
         for needed in Set<Sink>([sink, .timeline]) {
-          if let generation = ready.current(needed) { barrier.append(try readCursors(of: generation)) }
+          guard let generation = ready.current(needed) else { continue }
+          barrier.append(try readCursors(of: generation, rejectsStale: hasPrimary))
         }
         let progress = barrier.first { $0.generation.sink == sink }?.progress ?? [:]
-        if let value = readFromReplica(sink, barrier, ready, body) { return .success(value) }
+        if let value = readFromReplica(sink, barrier, ready, hasPrimary: hasPrimary, body) { return .success(value) }
         result = body(progress)
       } catch {
         result = .failure(error)
@@ -41,7 +48,7 @@ extension PostgresStore {
   }
 
   private func readFromReplica<Value>(
-    _ sink: Sink, _ barrier: [CursorCache], _ ready: [PostgresGeneration],
+    _ sink: Sink, _ barrier: [CursorCache], _ ready: [PostgresGeneration], hasPrimary: Bool,
     _ body: (SinkProgress) -> Result<Value, DatabaseError>
   ) -> Value? {
     guard ready.current(.timeline) != nil else { return nil }
@@ -58,7 +65,8 @@ extension PostgresStore {
           if let idle = lease.session { idle } else { try ReplicaSession(pool.connect(toReplica: lease.server)) }
         lease.session = session
         guard try session.reaches(barrier, in: ready, of: self, waits: lease.waits && tried.isEmpty) else { continue }
-        if let timeline = session.cursors[.timeline], isStale(timeline) { continue }
+        // Without a primary, the barrier comes from a standby that may be stale itself.
+        if !hasPrimary, (try? rejectIfStale(session.connection)) == nil { continue }
         let result = ReplicaSession.current.withValue(session) { body(session.cursors[sink]?.progress ?? [:]) }
         let value = try result.get()
         outcome = .served
@@ -77,6 +85,9 @@ extension PostgresStore {
     -> Value
   {
     if let session = ReplicaSession.current.get() { return try body(session.connection) }
-    return try pool.with(body)
+    return try pool.with { server throws(DatabaseError) in
+      try rejectIfStale(server)
+      return try body(server)
+    }
   }
 }

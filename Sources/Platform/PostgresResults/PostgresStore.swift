@@ -14,10 +14,7 @@ public final class PostgresStore: Sendable, CustomStringConvertible {
   let prefix: String
   private let known = Mutex<(generations: [PostgresGeneration], epoch: Int, until: ContinuousClock.Instant)?>(nil)
   private let cursors = Mutex<[Sink: (cache: CursorCache, epoch: Int)]>([:])
-  /// Nil unless it is enforced.
-  let failoverFloor = Mutex<FailoverFloor?>(nil)
-  /// The last server that supplied the timeline's cursors.
-  private let lastServer = Mutex<(epoch: Int, isPrimary: Bool, recoveryLSN: Int64?)>((-1, true, nil))
+  let failover = Mutex(Failover())
   let router = Mutex(ReplicaRouter())
 
   /// Connects in the background.
@@ -132,13 +129,7 @@ extension PostgresStore: ResultStore {
   package func read<Result: Sendable>(_ sink: Sink, _ body: (any SinkRows) throws(DatabaseError) -> Result)
     throws(DatabaseError) -> Result
   {
-    if let generation = try current(sink) {
-      let epoch = pool.epoch
-      try rejectStaleServer()
-      let result = try body(Tables(store: self, generation: generation))
-      if pool.epoch != epoch { try rejectStaleServer() }
-      return result
-    }
+    if let generation = try current(sink) { return try body(Tables(store: self, generation: generation)) }
     // Without other results, answers are only incomplete. Without the timeline's, blocks would not hold.
     guard sink != .timeline else { throw DatabaseError(state: "55000", "the timeline's results are being built") }
     return try body(NoRows())
@@ -147,6 +138,7 @@ extension PostgresStore: ResultStore {
   /// Gives `body` one state of the database, on a connection without the limits of short queries.
   func readAtLength(_ body: (PostgresConnection) throws(DatabaseError) -> Void) throws(DatabaseError) {
     let server = try pool.connect()
+    try rejectIfStale(server)
     server.timeoutMilliseconds = .max
     try server.execute(
       "SET statement_timeout = 0; SET idle_in_transaction_session_timeout = '10min'; RESET enable_seqscan")
@@ -161,15 +153,18 @@ extension PostgresStore: ResultStore {
     return try readCursors(of: generation).progress
   }
 
-  func readCursors(of generation: PostgresGeneration) throws(DatabaseError) -> CursorCache {
+  func readCursors(of generation: PostgresGeneration, rejectsStale: Bool = false) throws(DatabaseError) -> CursorCache {
     if let session = ReplicaSession.current.get() { return try session.refresh(generation) }
-    let (sink, epoch, isPrimary) = (generation.sink, pool.epoch, pool.hasPrimary)
+    let (sink, epoch) = (generation.sink, pool.epoch)
     var cache = CursorCache(generation)
     if let last = cursors.withLock({ $0[sink] }), last.epoch == epoch, last.cache.generation == generation {
       cache = last.cache
     }
     do throws(DatabaseError) {
-      let hasGrown = try pool.with { server throws(DatabaseError) in try cache.refresh(from: server) }
+      let hasGrown = try pool.with { server throws(DatabaseError) in
+        if rejectsStale { try rejectIfStale(server) }
+        return try cache.refresh(from: server)
+      }
       if hasGrown { pool.discardPlans() }
     } catch {
       // A worker of Citus can fail over, and lose commits, while the epoch stays.
@@ -177,38 +172,7 @@ extension PostgresStore: ResultStore {
       throw error
     }
     cursors.withLock { [cache] in $0[sink] = (cache, epoch) }
-    if sink == .timeline, isFailingOver { resetFloorIfCommitsMayBeLost(epoch: epoch, isPrimary: isPrimary) }
-    if sink == .timeline, pool.epoch == epoch {
-      failoverFloor.withLock { [cache] in $0?.observe(cache.offsets, epoch: epoch, isPrimary: isPrimary) }
-    }
     return cache
-  }
-
-  /// A standby, or a primary after a promotion or crash, may lack commits that this process has never seen. Only the log
-  /// can supply its floor. A reconnection keeps the floor, so that consumer lag alone rejects no reads.
-  private func resetFloorIfCommitsMayBeLost(epoch: Int, isPrimary: Bool) {
-    if lastServer.withLock({ $0.epoch == epoch && $0.isPrimary == isPrimary }) { return }
-    let lsn: Int64? = isPrimary ? try? recoveryLSN() : nil
-    lastServer.withLock { last in
-      guard pool.epoch == epoch, last.epoch != epoch || last.isPrimary != isPrimary else { return }
-      let isIntact = lsn != nil && (lsn == 0 || lsn == last.recoveryLSN)
-      // One reset covers an outage, so the promotion does not interrupt reads again.
-      let needsReset = last.isPrimary && !isIntact
-      last = (epoch, isPrimary, lsn)
-      guard needsReset else { return }
-      failoverFloor.withLock { floor in
-        floor = FailoverFloor()
-        // Otherwise the new floor would trust the first primary.
-        floor?.observe([:], epoch: epoch, isPrimary: false)
-      }
-    }
-  }
-
-  /// Where the primary's WAL replay ended, or 0 if it started without recovery.
-  private func recoveryLSN() throws(DatabaseError) -> Int64 {
-    try pool.with { server throws(DatabaseError) in
-      try server.run("SELECT coalesce(pg_last_wal_replay_lsn() - '0/0'::pg_lsn, 0)::bigint").integer(0)
-    }
   }
 
   package func asides(of sink: Sink, only partitions: Set<PartitionName>?, limit: Int) throws(DatabaseError)
