@@ -18,9 +18,11 @@ struct Merge<Entry: Comparable> {
   private var heads = Heap<Head>()
   private var due: [(list: Int, after: Entry?)]
   private var count: Int
+  private let maximumCount: Int
 
-  /// `count`: how many entries to read at first.
-  init(lists: Int = 1, count: Int, _ read: @escaping Read) {
+  /// `count`: how many entries to read at first. It doubles up to `maximumCount`.
+  init(lists: Int = 1, count: Int, maximumCount: Int = 1000, _ read: @escaping Read) {
+    self.maximumCount = maximumCount
     self.read = read
     self.count = count
     due = (0..<lists).map { ($0, nil) }
@@ -29,7 +31,7 @@ struct Merge<Entry: Comparable> {
   /// The next entries, at most `most`. It reads only if it has none. Empty at the end.
   mutating func next(_ most: Int) throws(DatabaseError) -> [Entry] {
     while let (list, last) = due.popLast() {
-      if last != nil { count = min(2 * count, 1000) }
+      if last != nil { count = min(2 * count, maximumCount) }
       let entries = try read(list, last, count).sorted(by: >).prefix(count)
       for (place, entry) in entries.enumerated() {
         heads.insert(Head(entry: entry, list: place == count - 1 ? list : nil))

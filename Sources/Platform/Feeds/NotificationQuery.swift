@@ -26,7 +26,7 @@ extension FeedReader {
         let (time, markedAt, hasDecisions) = try feed.view.inboxState(of: user)
         let keys = try feed.view.mentionKeys(of: user)
         var mark = ReadMark(time: time)
-        if let markedAt { try mark.findLateEvents(of: user, keys: Array(keys.keys), after: markedAt, rows, feed.view) }
+        if let markedAt { try mark.findLateEvents(of: user, keys: Array(keys.keys), after: markedAt, rows, feed) }
         return try body(
           Inbox(user: user, rows: rows, feed: feed, mark: mark, mentionKeys: keys, hasDecisions: hasDecisions))
       }
@@ -88,7 +88,10 @@ struct Inbox {
         Entry.init)
     }
     var mentioning: Set<PostID?> = []
-    return try .filled(to: limit, from: list, position: \.notice.newest) { entries throws(DatabaseError) in
+    var allowance = MentionAllowance()
+    let isCharged: (Entry) -> Bool = { allowance.charge($0.notice) }
+    return try .filled(to: limit, from: list, position: \.notice.newest, charging: isCharged) {
+      entries throws(DatabaseError) in
       // A post may have the user's handle and id.
       try visible(entries.map(\.notice), keys: keys).map { notice in
         notice.flatMap { $0.kind != .mention || mentioning.insert($0.post).inserted ? $0 : nil }

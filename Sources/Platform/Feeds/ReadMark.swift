@@ -7,7 +7,7 @@ import Visibility
 struct ReadMark {
   private static let maximumLateEvents = 200
   /// How many mentions of the last week are searched for late ones.
-  private static let maximumMentions = 5000
+  private static let maximumMentions = 2000
 
   /// Unix milliseconds, or -1 if the user has read nothing.
   var time: Int64 = -1
@@ -26,19 +26,50 @@ struct ReadMark {
 
   /// Finds the late events. `keys` are the names by which the user can be mentioned.
   mutating func findLateEvents(
-    of user: UserID, keys: [String], after arrival: Int64, _ inbox: InboxView, _ view: TimelineView
+    of user: UserID, keys: [String], after arrival: Int64, _ inbox: InboxView, _ feed: Feed
   ) throws(DatabaseError) {
     let oldest = EventID(atLeast: max(0, arrival - CommonLimits.memory))
-    let end = EventID(atLeast: time + 1)
-    var mentions: [PostID] = []
+    // An edit may have added the mention, so its event and its post can differ.
+    var posts: [PostID: PostID] = [:]
     for key in keys {
-      for notice in try inbox.mentions(key, after: oldest, before: end, count: Self.maximumMentions) {
-        guard let author = notice.post?.author else { continue }
-        mentions.append(PostID(author: author, id: notice.newest))
+      for notice in try newestMentions(key, after: oldest, inbox, feed) {
+        if let post = notice.post { posts[PostID(author: post.author, id: notice.newest)] = post }
       }
     }
-    let events = try view.lateEvents(for: user, or: mentions, after: arrival, count: Self.maximumLateEvents)
-    for event in events where event.id.milliseconds <= time { late[event.id] = event.author }
+    let events = try feed.view.lateEvents(
+      for: user, or: Array(posts.keys), after: arrival, count: Self.maximumLateEvents)
+    let shown = try feed.shown(among: events.compactMap { posts[$0] })
+    for event in events where event.id.milliseconds <= time && posts[event].map(shown.contains) != false {
+      late[event.id] = event.author
+    }
+  }
+
+  /// Those that are dated before the mark. Hidden ones displace others only beyond their `MentionAllowance`.
+  private func newestMentions(_ key: String, after oldest: EventID, _ inbox: InboxView, _ feed: Feed)
+    throws(DatabaseError) -> [Notice]
+  {
+    var found: [Notice] = []
+    var allowance = MentionAllowance()
+    var budget = Self.maximumMentions
+    while budget > 0 {
+      let before: EventID = found.last?.newest ?? EventID(atLeast: time + 1)
+      let count: Int = budget + 100
+      let next = try inbox.mentions(key, after: oldest, before: before, count: count)
+        .sorted { $0.newest > $1.newest }.prefix(count)
+      if next.count <= budget { return found + next }
+      let shown = try feed.shown(among: next.compactMap(\.post))
+      for notice in next where budget > 0 {
+        found.append(notice)
+        if notice.post.map(shown.contains) == true || allowance.charge(notice) { budget -= 1 }
+      }
+    }
+    return found
+  }
+}
+
+extension Feed {
+  fileprivate func shown(among posts: [PostID]) throws(DatabaseError) -> Set<PostID> {
+    posts.isEmpty ? [] : Set(try visible(posts).compactMap { $0?.post })
   }
 }
 

@@ -124,6 +124,10 @@ final class LookUpBatcher: SinkRows {
     try tables.firstDigests(forIDsOf: events)
   }
 
+  func timeOfText(beyond reach: SearchWindow.Reach, before time: Int64) throws(DatabaseError) -> Int64? {
+    try tables.timeOfText(beyond: reach, before: time)
+  }
+
   func hits(_ search: Search, before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit] {
     try tables.hits(search, before: before, count: count)
   }

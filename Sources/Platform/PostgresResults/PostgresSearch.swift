@@ -26,12 +26,10 @@ struct PostgresSearch: SearchTables {
 
   /// The number of posts in a slice.
   private static let sliceCount = 20_000
-  /// The budget of a search: how many slices it reads that are wholly older than its position.
-  private static let maximumSlices = 128
   /// Frequent words are found sooner by reading so many posts than by the index.
   private static let recentCount: Int64 = 1000
-  /// The budget of a search without words, which skips comments.
-  private static let maximumScanned: Int64 = 5000
+  /// An author with at most this many texts in the window is searched by the primary key alone.
+  private static let authorCount: Int = 2 * SearchWindow.authorTexts
 
   /// The most entries of a post. Natural texts of the greatest length have fewer different words.
   private static let mostEntries = 4096
@@ -107,6 +105,21 @@ struct PostgresSearch: SearchTables {
 
   // MARK: - Reading
 
+  static func timeOfText(beyond reach: SearchWindow.Reach, before time: Int64, in rows: any SinkRows)
+    throws(DatabaseError) -> Int64?
+  {
+    switch reach {
+    case .texts(let count):
+      let newest = "SELECT newest FROM slice WHERE newest < ?1 ORDER BY newest DESC LIMIT 1 OFFSET ?2"
+      return try rows.all("SELECT * FROM (\(newest)) AS one", time, count / sliceCount) { $0.integer(0) }.first
+    case .author(let user):
+      let own = "SELECT id FROM doc WHERE user = ?1 AND id < ?2 ORDER BY id DESC LIMIT 1 OFFSET ?3"
+      let ids: [EventID] = try rows.all(
+        "SELECT * FROM (\(own)) AS one", user, EventID(atLeast: time), SearchWindow.authorTexts, read: { $0.eventID(0) })
+      return ids.first?.milliseconds
+    }
+  }
+
   static func hits(
     _ search: Search, before: SearchPosition, count: Int, in schema: String, _ connection: PostgresConnection
   ) throws(DatabaseError) -> [SearchHit] {
@@ -131,12 +144,13 @@ struct PostgresSearch: SearchTables {
       author.withStoredBytes { user = Array($0) }
       let own = "FROM doc WHERE user = $7::bytea AND id >= $8::uuid AND id < $9::uuid"
       let filter = "(time, \(position) AND \(matches)"
+      let start = firstID(at: search.since)
       let end = firstID(at: before.time < SearchPosition.latestTime ? before.time + 1 : 0xffff_ffff_ffff)
       let newest = try read(
         """
-        SELECT \(columns) FROM (SELECT \(columns), terms \(own) ORDER BY id DESC LIMIT \(recentCount)) AS own
+        SELECT \(columns) FROM (SELECT \(columns), terms \(own) ORDER BY id DESC LIMIT \(authorCount)) AS own
         WHERE \(filter) ORDER BY id DESC LIMIT $5::bigint
-        """, user, firstID(at: 0), end)
+        """, user, start, end)
       if newest.count == count, let last = newest.last {
         // Within the last millisecond, offsets decide instead of ids.
         return try read(
@@ -145,20 +159,24 @@ struct PostgresSearch: SearchTables {
           WHERE \(filter) ORDER BY time \(order) LIMIT $5::bigint
           """, user, firstID(at: last.position.time), end)
       }
-      let older = "SELECT 1 FROM doc WHERE user = $1::bytea AND id < $2::uuid OFFSET \(recentCount) LIMIT 1"
-      if try connection.run(PostgresSQL.dialect(older, schema: schema), user, end).count == 0 { return newest }
+      let older = """
+        SELECT 1 FROM doc WHERE user = $1::bytea AND id >= $2::uuid AND id < $3::uuid OFFSET \(authorCount) LIMIT 1
+        """
+      if try connection.run(PostgresSQL.dialect(older, schema: schema), user, start, end).count == 0 { return newest }
     }
     var hits = try read(
       """
-      SELECT \(columns) FROM (SELECT * FROM doc WHERE (time, \(position) ORDER BY time \(order) LIMIT $7::bigint) AS recent
+      SELECT \(columns) FROM (
+        SELECT * FROM doc WHERE (time, \(position) AND time >= $8::bigint ORDER BY time \(order) LIMIT $7::bigint) AS recent
       WHERE \(matches) ORDER BY time \(order) LIMIT $5::bigint
-      """, (search.phrases.isEmpty ? maximumScanned : recentCount).parameter)
-    if hits.count == count { return hits }
-    if search.phrases.isEmpty { return try hits + endOfScan(before: before, in: schema, connection) }
+      """, (search.phrases.isEmpty ? Int64.max : recentCount).parameter, search.since.parameter)
+    if hits.count == count || search.phrases.isEmpty { return hits }
 
     hits = []
-    let (chosen, cursor) = try Self.slices(before: before, in: schema, connection)
-    var slices = chosen[...]
+    let overlapping = try connection.run(
+      "SELECT number, newest FROM \(schema).slice WHERE newest >= $1::bigint AND oldest <= $2::bigint ORDER BY newest DESC",
+      search.since.parameter, before.time.parameter)
+    var slices = overlapping.all { (number: $0.integer(0), newest: $0.integer(1)) }[...]
     var step = 2
     while let next = slices.first, hits.count < count || hits[count - 1].position.time <= next.newest {
       // `+ 0` keeps the planner from the index of times.
@@ -166,53 +184,15 @@ struct PostgresSearch: SearchTables {
         """
         SELECT found.* FROM unnest($7::bigint[]) AS wanted, LATERAL (
           SELECT \(columns) FROM doc WHERE words @@ replace($8::text, '%', wanted || ':')::tsquery
-            AND (time + 0, \(position) AND \(matches) ORDER BY time + 0 \(order) LIMIT $5::bigint) AS found
-        """, PostgresArray(slices.prefix(step).map(\.number)).bytes, query(search), usesWords: true)
+            AND (time + 0, \(position) AND time + 0 >= $9::bigint AND \(matches)
+          ORDER BY time + 0 \(order) LIMIT $5::bigint) AS found
+        """, PostgresArray(slices.prefix(step).map(\.number)).bytes, query(search), search.since.parameter,
+        usesWords: true)
       hits.sort(by: >)
       slices = slices.dropFirst(step)
       step = min(2 * step, 64)
     }
-    if let cursor { hits.append(SearchHit(budgetEndingAt: cursor)) }
     return hits
-  }
-
-  /// The marker of an exhausted budget, unless the scan has reached the oldest post.
-  private static func endOfScan(before: SearchPosition, in schema: String, _ connection: PostgresConnection)
-    throws(DatabaseError) -> [SearchHit]
-  {
-    let sql = """
-      SELECT time, offset, partition FROM doc WHERE (time, offset, partition) < ($1::bigint, $2::bigint, $3::bigint)
-      ORDER BY time DESC, offset DESC, partition DESC OFFSET $4::bigint LIMIT 1
-      """
-    func position(skipping count: Int64) throws(DatabaseError) -> SearchPosition? {
-      let numbers: [Int64] = [before.time, before.offset, before.partition, count]
-      let rows = try connection.run([PostgresQuery(PostgresSQL.dialect(sql, schema: schema), numbers.map(\.parameter))])
-      return rows[0].all { SearchPosition(time: $0.integer(0), offset: $0.integer(1), partition: $0.integer(2)) }.first
-    }
-    // The margin is for rows that were deleted since the scan.
-    guard let end = try position(skipping: maximumScanned * 9 / 10),
-      let halfway = try position(skipping: maximumScanned / 2)
-    else { return [] }
-    return [SearchHit(budgetEndingAt: end.roundedUp(atMost: halfway))]
-  }
-
-  /// The slices within the budget, the newest first, and a position above all posts of the others. Slices that span
-  /// `before` do not count toward the budget, so the cursor always advances.
-  private static func slices(before: SearchPosition, in schema: String, _ connection: PostgresConnection)
-    throws(DatabaseError) -> (slices: [(number: Int64, newest: Int64)], cursor: SearchPosition?)
-  {
-    let sql = """
-      SELECT number, newest FROM \(schema).slice WHERE newest >= $1::bigint AND oldest <= $1::bigint
-      UNION ALL (
-        SELECT number, newest FROM \(schema).slice WHERE newest < $1::bigint
-        ORDER BY newest DESC LIMIT \(maximumSlices + 1))
-      ORDER BY newest DESC
-      """
-    var found = try connection.run(sql, before.time.parameter).all { (number: $0.integer(0), newest: $0.integer(1)) }
-    guard found.count(where: { $0.newest < before.time }) > maximumSlices else { return (found, nil) }
-    let unread = SearchPosition(time: found.removeLast().newest, offset: .max, partition: 0)
-    let limit = SearchPosition(time: found[found.count - maximumSlices / 8].newest, offset: 0, partition: 0)
-    return (found, unread.roundedUp(atMost: limit))
   }
 
   /// The smallest UUID of a millisecond, as a parameter.

@@ -108,6 +108,10 @@ extension PostgresStore: ResultStore {
       try SeenIDs.firstDigests(forIDsOf: events, generation.counts, in: self)
     }
 
+    func timeOfText(beyond reach: SearchWindow.Reach, before time: Int64) throws(DatabaseError) -> Int64? {
+      try PostgresSearch.timeOfText(beyond: reach, before: time, in: self)
+    }
+
     func hits(_ search: Search, before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit] {
       try store.withReadConnection { server throws(DatabaseError) in
         try PostgresSearch.hits(search, before: before ?? .first, count: count, in: generation.schema, server)
@@ -123,6 +127,7 @@ extension PostgresStore: ResultStore {
     func firstDigests(forIDsOf events: [Event]) -> [EventDigest?] { events.map { _ in nil } }
     func scan(_ sql: String, _ row: (any ResultRow) -> Void) {}
     func progress(around users: Set<UserID>) -> [UserID: SocialReader.Progress] { [:] }
+    func timeOfText(beyond reach: SearchWindow.Reach, before time: Int64) -> Int64? { nil }
     func hits(_ search: Search, before: SearchPosition?, count: Int) -> [SearchHit] { [] }
   }
 

@@ -2,13 +2,13 @@ import Database
 import Sinks
 import Social
 
-/// Searches the index of one partition, within a budget.
+/// Searches the index of one partition.
 ///
 /// FTS5 reads a whole term or an indexed prefix lazily, the newest match first. Two things are unbounded:
 /// - For any other prefix, it first merges all matches of all time. So such a prefix is expanded to the terms that
 ///   begin with it. If there are too many, its first letters select candidates.
 /// - It evaluates `AND` or a phrase up to the next match, even beyond a range of row ids. So several terms are read in
-///   windows, each of which ends at a post that is made to match.
+///   chunks, each of which ends at a post that is made to match.
 struct FileSearch {
   /// For each connection. Unlike the type `row`, `instance` returns a term without counting its matches.
   static let vocabulary = "CREATE VIRTUAL TABLE temp.vocabulary USING fts5vocab(main, search, instance)"
@@ -16,20 +16,9 @@ struct FileSearch {
   /// The `prefix` option of the index.
   private static let indexedLengths = 2...3
   private static let maximumCompletions = 32
-  /// The most occurrences of a prefix that FTS5 may merge.
-  private static let maximumMerged = 5000
   private static let maximumSelectors = 16
-  /// The budget of a search without words, which finds only posts.
-  private static let maximumSkippedComments = 5000
-  /// The budget: how many matches of the rarest selector each window has.
-  private static let windowSizes: [Int64] = [256, 1024, 2048, 2048]
-
-  /// A post that a selector matches.
-  private struct Posting {
-    var place: Int64
-    var position: SearchPosition
-    var author: UserID
-  }
+  /// How many matches of the rarest selector the first chunk has, and the largest one.
+  private static let chunkSizes: ClosedRange<Int64> = 256...16_384
 
   let file: ResultFile
   let search: Search
@@ -37,8 +26,9 @@ struct FileSearch {
   let count: Int
 
   private var partition: Int64 { Int64(file.partition.partition) }
-  /// The places up to the end of the cursor's millisecond.
-  private var allPlaces: Range<Int64> { 0..<((before.time + 1) << SearchFile.placeBits) }
+  /// The first place after the cursor's millisecond.
+  private var endPlace: Int64 { (before.time + 1) << SearchFile.placeBits }
+  private var firstPlace: Int64 { min(search.since << SearchFile.placeBits, endPlace) }
 
   fileprivate func hits() throws(DatabaseError) -> [SearchHit] {
     var terms: [String] = []
@@ -56,67 +46,44 @@ struct FileSearch {
       return try hits(matching: whole + [completions.map(Self.quoted).joined(separator: " OR ")])
     }
     let indexed = String(String.UnicodeScalarView(prefix.unicodeScalars.prefix(Self.indexedLengths.upperBound)))
-    let found = try hitsInWindows(matching: whole + [Self.quoted(indexed) + " *"])
-    // The completions include private words, so their number alone must not shorten a page.
-    guard found.contains(where: { $0.post == nil }), try isCheapToMerge(prefix) else { return found }
-    return try hits(matching: merged)
+    return try hitsInChunks(matching: whole + [Self.quoted(indexed) + " *"])
   }
 
   /// A selector is an FTS5 expression for one term of the search.
   private func hits(matching selectors: [String]) throws(DatabaseError) -> [SearchHit] {
-    if selectors.count > 1 { return try hitsInWindows(matching: selectors) }
-    return try read(selectors.first, in: allPlaces, limit: count, checksPhrases: false)
+    if selectors.count > 1 { return try hitsInChunks(matching: selectors) }
+    return try read(selectors.first, in: firstPlace..<endPlace, limit: count, checksPhrases: false)
   }
 
-  private func hitsInWindows(matching selectors: [String]) throws(DatabaseError) -> [SearchHit] {
+  private func hitsInChunks(matching selectors: [String]) throws(DatabaseError) -> [SearchHit] {
     var hits: [SearchHit] = []
-    var top = allPlaces.upperBound
-    var ends: [SearchPosition] = []
-    for size in Self.windowSizes {
-      // The cursor's own millisecond does not count toward the budget, so the cursor always advances.
-      let (rarest, end) = try window(of: selectors, below: min(top, before.time << SearchFile.placeBits), size: size)
-      // FTS5 finds the newest match of all before it seeks to the window, so it needs a sentinel there, too.
-      guard let newest = try posting(of: rarest, below: .max, skipping: 0) else { return hits }
+    var top = endPlace
+    var size = Self.chunkSizes.lowerBound
+    while hits.count < count, top > firstPlace {
+      let (rarest, end) = try chunk(of: selectors, below: top, size: size)
+      // FTS5 finds the newest match of all before it seeks to the chunk, so it needs a sentinel there, too.
+      guard let newest = try file.posting(of: rarest, below: .max, skipping: 0) else { return hits }
       let sentinels = [newest, end ?? newest].map { Self.quoted(SearchDocument.term(ofAuthor: $0.author)) }
       let others = selectors.filter { $0 != rarest }.map { ([$0] + sentinels).joined(separator: " OR ") }
       let expression = ([rarest] + others).map { "(\($0))" }.joined(separator: " AND ")
-      let bottom: Int64 = end.map { $0.place + 1 } ?? 0
+      let bottom: Int64 = max(firstPlace, end.map { $0.place + 1 } ?? 0)
       hits += try read(expression, in: bottom..<top, limit: count - hits.count, checksPhrases: true)
-      guard hits.count < count, let end else { return hits }
       top = bottom
-      ends.append(end.position)
+      size = min(4 * size, Self.chunkSizes.upperBound)
     }
-    return hits + [SearchHit(budgetEndingAt: ends[ends.count - 1].roundedUp(atMost: ends[ends.count - 2]))]
+    return hits
   }
 
   /// The selector whose next `size` matches reach back furthest, and its match after those, if it has one.
-  private func window(of selectors: [String], below top: Int64, size: Int64) throws(DatabaseError)
+  private func chunk(of selectors: [String], below top: Int64, size: Int64) throws(DatabaseError)
     -> (rarest: String, end: Posting?)
   {
-    var window: (rarest: String, end: Posting?) = (selectors[0], nil)
+    var chunk: (rarest: String, end: Posting?) = (selectors[0], nil)
     for selector in selectors {
-      guard let end = try posting(of: selector, below: top, skipping: size) else { return (selector, nil) }
-      if end.place < window.end?.place ?? .max { window = (selector, end) }
+      guard let end = try file.posting(of: selector, below: top, skipping: size) else { return (selector, nil) }
+      if end.place < chunk.end?.place ?? .max { chunk = (selector, end) }
     }
-    return window
-  }
-
-  private func posting(of selector: String, below top: Int64, skipping skipped: Int64) throws(DatabaseError)
-    -> Posting?
-  {
-    let row = try file.statement(
-      """
-      SELECT place, offset, user FROM doc_row WHERE place = (
-        SELECT rowid FROM search WHERE search MATCH ?1 AND rowid < ?2 ORDER BY rowid DESC LIMIT 1 OFFSET ?3)
-      """)
-    defer { row.reset() }
-    row.bind(1, selector)
-    row.bind(2, top)
-    row.bind(3, skipped)
-    guard try row.step() else { return nil }
-    let place = row.integer(0)
-    let position = SearchPosition(time: place >> SearchFile.placeBits, offset: row.integer(1), partition: partition)
-    return Posting(place: place, position: position, author: row.user(2))
+    return chunk
   }
 
   /// `checksPhrases`: whether the expression only selects candidates.
@@ -147,34 +114,14 @@ struct FileSearch {
       rows.bind(8, "[" + substrings.joined(separator: ",") + "]")
     }
     var hits: [SearchHit] = []
-    var skipped = 0
-    var halfway = before
     while hits.count < limit, try rows.step() {
-      if search.findsComments || rows.isNull(4) {
-        if let hit = SearchHit(rows, partition: partition) { hits.append(hit) }
-        continue
-      }
-      skipped += 1
-      let position = SearchPosition(time: rows.integer(0), offset: rows.integer(1), partition: partition)
-      if skipped == Self.maximumSkippedComments / 2 { halfway = position }
-      if skipped == Self.maximumSkippedComments {
-        return hits + [SearchHit(budgetEndingAt: position.roundedUp(atMost: halfway))]
-      }
+      if search.findsComments || rows.isNull(4), let hit = SearchHit(rows, partition: partition) { hits.append(hit) }
     }
     return hits
   }
 
   /// For FTS5 and JSON. Terms have no quotes or backslashes.
-  private static func quoted(_ text: String) -> String { "\"\(text)\"" }
-
-  private func isCheapToMerge(_ prefix: String) throws(DatabaseError) -> Bool {
-    let excess = try file.statement(
-      "SELECT 1 FROM temp.vocabulary WHERE term >= ?1 AND term <= ?2 LIMIT 1 OFFSET \(Self.maximumMerged)")
-    defer { excess.reset() }
-    excess.bind(1, prefix)
-    excess.bind(2, prefix + "\u{10ffff}")
-    return try !excess.step()
-  }
+  fileprivate static func quoted(_ text: String) -> String { "\"\(text)\"" }
 
   /// The terms that begin with a prefix. Nil if there are too many.
   private func completions(of prefix: String) throws(DatabaseError) -> [String]? {
@@ -192,12 +139,70 @@ struct FileSearch {
   }
 }
 
+/// A post that a selector matches.
+private struct Posting {
+  var place: Int64
+  var author: UserID
+}
+
+extension ResultFile {
+  fileprivate func posting(of selector: String, below top: Int64, skipping skipped: Int64) throws(DatabaseError)
+    -> Posting?
+  {
+    let row = try statement(
+      """
+      SELECT place, user FROM doc WHERE place = (
+        SELECT rowid FROM search WHERE search MATCH ?1 AND rowid < ?2 ORDER BY rowid DESC LIMIT 1 OFFSET ?3)
+      """)
+    row.bind(1, selector)
+    row.bind(2, top)
+    row.bind(3, skipped)
+    return try row.all { Posting(place: $0.integer(0), author: $0.user(1)) }.first
+  }
+}
+
 extension FileRows {
   func hits(_ search: Search, before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit] {
     var hits: [SearchHit] = []
+    var search = search
     for file in files {
       hits += try FileSearch(file: file, search: search, before: before ?? .first, count: count).hits()
+      hits = Array(hits.sorted(by: >).prefix(count))
+      if hits.count == count, let last = hits.last { search.since = last.position.time }
     }
     return hits
+  }
+
+  func timeOfText(beyond reach: SearchWindow.Reach, before time: Int64) throws(DatabaseError) -> Int64? {
+    let top: Int64 = time << SearchFile.placeBits
+    var place: Int64?
+    switch reach {
+    case .texts(let count): place = try sampledPlace(below: top, skipping: count / SearchFile.sampleInterval)
+    case .author(let user):
+      let term = FileSearch.quoted(SearchDocument.term(ofAuthor: user))
+      for file in files where file.partition.partition == user.partition(of: file.partitions) {
+        place = try file.posting(of: term, below: top, skipping: Int64(SearchWindow.authorTexts))?.place
+      }
+    }
+    return place.map { $0 >> SearchFile.placeBits }
+  }
+
+  private func sampledPlace(below top: Int64, skipping skipped: Int) throws(DatabaseError) -> Int64? {
+    let sql = """
+      SELECT place FROM doc INDEXED BY doc_sample WHERE \(SearchFile.isSampled) AND place >= ?1 AND place < ?2
+      ORDER BY place DESC LIMIT ?3
+      """
+    var places: [Int64] = []
+    var found: Int64?
+    for file in files {
+      let rows = try file.statement(sql)
+      rows.bind(1, found ?? 0)
+      rows.bind(2, top)
+      rows.bind(3, Int64(skipped + 1))
+      places += try rows.all { $0.integer(0) }
+      places.sort(by: >)
+      found = places.dropFirst(skipped).first
+    }
+    return found
   }
 }

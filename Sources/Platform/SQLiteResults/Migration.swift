@@ -24,6 +24,7 @@ struct Migration {
     try addLooks(connection)
     try upgradeModeration(connection)
     for step in TimelineUpgrade.all { try add(step.marker, beside: "bond", step.script(\.sqliteSchema), connection) }
+    try add("doc_sample", beside: "doc", SearchFile.sampleIndex, connection)
     for step in Sink.allCases.compactMap(\.addition) {
       try add(step.name, beside: step.beside, step.sqlite, connection)
     }

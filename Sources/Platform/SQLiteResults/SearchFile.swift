@@ -14,6 +14,7 @@ final class SearchFile: SearchTables {
       place INTEGER PRIMARY KEY, offset INTEGER NOT NULL, user NOT NULL, id BLOB NOT NULL, about BLOB,
       text TEXT NOT NULL, terms TEXT NOT NULL);
     CREATE UNIQUE INDEX doc_id ON doc(id, user);
+    \(sampleIndex)
     CREATE VIRTUAL TABLE search USING fts5(
       terms, content='doc', content_rowid='place', prefix='2 3', columnsize=0,
       tokenize="ascii tokenchars '\(Terms.signs)@'");
@@ -30,6 +31,11 @@ final class SearchFile: SearchTables {
     """
 
   static let placeBits: Int64 = 20
+
+  /// An index of one text in so many measures a `SearchWindow` cheaply. It is a prime, because traffic may be periodic.
+  static let sampleInterval = 4093
+  static let isSampled = "offset % \(sampleInterval) = \(sampleInterval - 1)"
+  static let sampleIndex = "CREATE INDEX doc_sample ON doc(place) WHERE \(isSampled);"
 
   private let connection: Connection
   private let findLast: Statement

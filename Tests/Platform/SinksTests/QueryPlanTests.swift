@@ -31,6 +31,7 @@ private final class RecordingStore: ResultStore {
     func firstDigests(forIDsOf events: [Event]) throws(DatabaseError) -> [EventDigest?] {
       try rows.firstDigests(forIDsOf: events)
     }
+    func timeOfText(beyond reach: SearchWindow.Reach, before time: Int64) -> Int64? { nil }
     func hits(_ search: Search, before: SearchPosition?, count: Int) -> [SearchHit] { [] }
   }
 

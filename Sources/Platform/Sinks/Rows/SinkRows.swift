@@ -31,7 +31,9 @@ package protocol SinkRows {
   func progress(around users: Set<UserID>) throws(DatabaseError) -> [UserID: SocialReader.Progress]
   /// For each action of a user, the digest of the first event with its id in its partition. Nil if none is stored.
   func firstDigests(forIDsOf events: [Event]) throws(DatabaseError) -> [EventDigest?]
-  /// The first matches in the search index below a position, and a marker wherever a budget ran out.
+  /// The time at which a reach ends in the search index, counted back from `time`. Nil if there are fewer texts.
+  func timeOfText(beyond reach: SearchWindow.Reach, before time: Int64) throws(DatabaseError) -> Int64?
+  /// At least the first `count` matches in the search index below a position.
   func hits(_ search: Search, before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit]
 }
 

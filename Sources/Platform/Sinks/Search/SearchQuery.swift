@@ -42,14 +42,13 @@ package struct Search {
   package var findsComments: Bool
   /// The author that one of the phrases requires.
   package var author: UserID?
+  /// Older texts are left out. Unix milliseconds.
+  package var since: Int64 = 0
 }
 
 package struct SearchHit: Comparable {
   package var position: SearchPosition
-  /// Nil for the marker of an exhausted budget: matches below its position may be missing.
-  package var post: PostFacts?
-
-  package init(budgetEndingAt position: SearchPosition) { self.position = position }
+  package var post: PostFacts
 
   /// The row has the time, offset, user, id, `about` and text.
   package init?(_ row: some ResultRow, partition: Int64) {
@@ -61,19 +60,20 @@ package struct SearchHit: Comparable {
   package static func < (a: SearchHit, b: SearchHit) -> Bool { a.position < b.position }
 }
 
-/// The matches of one search.
+/// The matches of one search within its `SearchWindow`.
 package struct SearchView {
   let rows: any SinkRows
   let search: Search
 
-  /// The next matches, without gaps. If the budget ran out before `count` were found, `cursor` says where to continue.
-  package func hits(before: SearchPosition?, count: Int) throws(DatabaseError)
-    -> (hits: [SearchHit], cursor: SearchPosition?)
-  {
-    let found = try rows.hits(search, before: before, count: count)
-    guard let end = found.filter({ $0.post == nil }).max()?.position else { return (found, nil) }
-    let hits = found.filter { $0.post != nil && $0.position >= end }
-    return (hits, hits.count < count ? end : nil)
+  package var hasWords: Bool { search.findsComments }
+  /// Where the next window begins. Nil if this one reaches the oldest text.
+  package var nextWindow: SearchPosition? {
+    search.since > 0 ? SearchPosition(time: search.since, offset: 0, partition: 0) : nil
+  }
+
+  /// At least the next `count` matches, unless the window has fewer.
+  package func hits(before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit] {
+    try rows.hits(search, before: before, count: count)
   }
 
   /// Those who have ever locked their accounts, as far as the index has read. Deleted accounts count, too.
@@ -85,9 +85,9 @@ package struct SearchView {
 
 extension SocialReader {
   /// Nil if nothing can match the text.
-  package func matches<Result: Sendable>(of text: String, _ body: (SearchView) throws(DatabaseError) -> Result)
-    throws(DatabaseError) -> Result?
-  {
+  package func matches<Result: Sendable>(
+    of text: String, before: SearchPosition?, _ body: (SearchView) throws(DatabaseError) -> Result
+  ) throws(DatabaseError) -> Result? {
     let expression = SearchExpression(text)
     if expression.findsNothing { return nil }
     var search = Search(phrases: expression.phrases, findsComments: !expression.phrases.isEmpty)
@@ -98,7 +98,8 @@ extension SocialReader {
       search.author = user
     }
     return try store.read(.searchIndex) { rows throws(DatabaseError) in
-      try body(SearchView(rows: rows, search: search))
+      search.since = try SearchWindow.start(of: search, before: before ?? .first, in: rows)
+      return try body(SearchView(rows: rows, search: search))
     }
   }
 }
