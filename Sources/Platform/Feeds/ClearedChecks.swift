@@ -10,7 +10,6 @@ import Visibility
 /// It also holds the caches of expensive counts.
 public final class ClearedChecks: Sendable {
   enum Check: Hashable, Sendable {
-    case reaction(Reaction)
     /// All of so many reactions to a post count.
     case tally(PostID, Int64)
     case handle(UserID, String)

@@ -46,7 +46,8 @@ public final class FeedReader {
       found.viewer.sight = sight
       found.viewer.caseSubject = caseSubject
       found.viewer.appealable = appealable
-      let feed = Feed(view: view, viewer: found.viewer, follows: found.follows, cleared: cleared)
+      var feed = Feed(view: view, viewer: found.viewer, follows: found.follows, cleared: cleared)
+      feed.preloadedBlocks = preloadedBlocks
       defer { lastViewer = feed.viewer }
       return try body(feed)
     }

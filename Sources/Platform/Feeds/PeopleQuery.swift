@@ -211,14 +211,25 @@ extension Feed {
     let key = ProfileCounts.Key(user: user, isLocked: isLocked)
     if let cached = cleared?.profiles.value(for: key) { return cached }
     let follows = try view.bonds(of: [user], .follow)
-    let blocks = try view.followBarriers(around: user)
+    // Start from the shorter list: the user's blocks, or the follows.
+    let limit = blockLimit(insteadOf: storedFollowers + Int64(follows.count))
+    let allBlocks = try view.followBarriers(around: user, ifFewerThan: limit)
+    var followers: [Reaction] = []
+    if allBlocks == nil {
+      followers = try view.fans(of: .user(user), before: .afterAll, count: .max).filter { !$0.isSuspended }.map(\.reaction)
+    }
+    let blocks: Relations = if let allBlocks { allBlocks } else { try view.ties(for: follows + followers) }
     let locked = try view.locked(among: follows.map(\.recipient))
     let followed = try granted(follows.filter { blocks.isInForce(follow: $0) }, locked: locked)
     let absent = try view.absences(among: followed.map(\.recipient))
     var counts = ProfileCounts(posts: try view.postCount(of: user), following: Int64(followed.count - absent.count))
     // These rows cost much less than a block, which also keeps the counts of ordinary users exact.
     var rows: Int = follows.count + Int(counts.posts)
-    if isLocked {
+    if allBlocks == nil, isLocked {
+      counts.acceptedFollowers = Int64(followers.count { blocks.isAcceptedFollower($0.user, of: user) })
+    } else if allBlocks == nil {
+      counts.barredFollowers = Int64(followers.count { !blocks.isInForce(follow: $0) })
+    } else if isLocked {
       counts.acceptedFollowers = try acceptedCount(of: user)
       rows += Int(storedFollowers)
     } else {

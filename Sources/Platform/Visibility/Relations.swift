@@ -166,6 +166,13 @@ public struct Relations: Sendable, Equatable {
     formerBlocks.merge(newer.formerBlocks) { $1 }
   }
 
+  /// Takes a block's history from `other`, followed by its own state if that is newer.
+  mutating func addBlock(_ bond: Bond, from other: Relations) {
+    guard let state = other.bonds[bond] else { return }
+    formerBlocks[bond, default: []] += other.formerBlocks[bond] ?? []
+    if let own = bonds.updateValue(state, forKey: bond), own.stamp > state.stamp { learn(bond, own) }
+  }
+
   /// For stored ends. A stored bond that holds is newer than all of them.
   public mutating func addEnd(of bond: Bond, at stamp: Int64) {
     noteEnd(of: bond, at: stamp)

@@ -14,6 +14,14 @@ public struct EventFacts: Sendable, Equatable {
   public var isComplete = false
 
   public init() {}
+
+  /// The blocks that could hide the event from a viewer.
+  package func possibleBlocks(of event: Event, for viewer: UserID) -> Set<Bond> {
+    let posts: [PostID] = [subject?.post, subject?.about, event.postInThread].compactMap(\.self)
+    var users = Set((posts + posts.map(relations.threads.top)).map(\.author))
+    users.formUnion([event.user, event.other ?? viewer])
+    return Set(users.subtracting([viewer, .nobody]).flatMap { Reaction(viewer, to: .user($0), at: 0).blocks })
+  }
 }
 
 /// The client of a stream, and the texts that it has got.

@@ -43,6 +43,14 @@ public struct Viewer: Sendable, Equatable {
     if let users { checkedUsers?.formUnion(users) } else { checkedUsers = nil }
   }
 
+  /// Adds those of these blocks, by or of the user, that were found.
+  package mutating func learn(blocks: Set<Bond>, from found: Relations) {
+    for bond in blocks where found.bonds[bond] != nil {
+      relations.addBlock(bond, from: found)
+      estranged.insert(bond.user == user ? bond.target.user : bond.user)
+    }
+  }
+
   private mutating func addEstranged(in relations: Relations) {
     guard let user else { return }
     for bond in relations.bonds.keys where bond.kind == .block || bond.kind == .mute {

@@ -116,17 +116,28 @@ package final class Listener {
     facts.isComplete = true
     // An event that a lock can concern needs a review.
     facts.relations.hasNoLocks = true
-    if let reviews, filter.needsReview(entry, reviews) {
-      guard let known = reviews[entry] else {
-        doubted = entry
+    let isMentioned = filter.isMentioned(in: entry)
+    var informed: Subscriber?
+    if let reviews, let request = filter.reviewRequest(for: entry, reviews) {
+      guard let known = reviews[request] else {
+        doubted = request
         onDoubt?()
         return false
       }
-      facts = known
-      facts.relations.hasNoLocks = !reviews.mayHaveRestrictions()
+      if request.blockCheck?.isOnlyReason != true {
+        facts = known
+        facts.relations.hasNoLocks = !reviews.mayHaveRestrictions()
+      }
+      if let check = request.blockCheck {
+        informed = subscriber(with: known.possibleBlocks(of: event, for: check.viewer), stored: known.relations)
+        if informed?.wants(event, at: entry.stamp, isMentioned: isMentioned) == false { return false }
+        facts.isComplete = known.isComplete
+      }
     }
     if filter.subscriber.viewer.user != nil { changes?.update(&facts, for: event) }
-    switch filter.subscriber.verdict(on: event, at: entry.stamp, isMentioned: filter.isMentioned(in: entry), given: facts) {
+    let verdict = (informed.take() ?? filter.subscriber).verdict(
+      on: event, at: entry.stamp, isMentioned: isMentioned, given: facts)
+    switch verdict {
     case .hide: return false
     case .unknown: return sayGap()
     case .show:
@@ -134,6 +145,15 @@ package final class Listener {
       if !interests.isEmpty, filter.subscriber.authorBits != 0 { addInterests([.revisions]) }
       return send(event: filter.subscriber.getsRawRecord(of: event) ? entry.lines : entry.lines(after: facts.revision))
     }
+  }
+
+  /// A copy that knows these blocks. The stream does not keep them, so its memory does not grow with them.
+  private func subscriber(with blocks: Set<Bond>, stored: Relations) -> Subscriber {
+    var relations = stored
+    changes?.update(blocks, in: &relations)
+    var subscriber = filter.subscriber
+    subscriber.viewer.learn(blocks: blocks, from: relations)
+    return subscriber
   }
 
   private func send(event lines: [UInt8]) -> Bool {
@@ -147,7 +167,8 @@ package final class Listener {
     var next = Array(backlog.prefix(200))
     if let number, number >= ring.first { for later in number..<min(ring.end, number + 200) { next.append(ring[later]) } }
     var trial = filter
-    return [doubted] + next.filter { filter.needsReview($0, reviews) && reviews?[$0] == nil && trial.takes($0) }
+    let requests = next.compactMap { filter.reviewRequest(for: $0, reviews) }
+    return [doubted] + requests.filter { reviews?[$0] == nil && trial.takes($0) }
   }
 
   /// A client's retry may store an event again.

@@ -101,14 +101,18 @@ final class RecentChanges {
     facts.subject?.edited = edits.compactMap { $0 }.max()
     for keeper in facts.relations.keepers(below: parent) {
       let between = Reaction(comment.post.author, to: .user(keeper), at: 0).blocks
-      for bond in between + [Bond(keeper, .hide, .post(comment.post))] {
-        for state in blocks[bond] ?? [] { facts.relations.learn(bond, state) }
-        // A block ends with its account.
-        guard bond.kind == .block, let time = fates[.user(bond.user)]?.deletedAt,
-          facts.relations.bonds[bond]?.holds == true
-        else { continue }
-        facts.relations.learn(bond, Relations.State(stamp: time, holds: false))
-      }
+      update(between + [Bond(keeper, .hide, .post(comment.post))], in: &facts.relations)
+    }
+  }
+
+  /// Adds the changes of these blocks and hides.
+  func update(_ bonds: some Sequence<Bond>, in relations: inout Relations) {
+    for bond in bonds {
+      for state in blocks[bond] ?? [] { relations.learn(bond, state) }
+      // A block ends with its account.
+      guard bond.kind == .block, let time = fates[.user(bond.user)]?.deletedAt, relations.bonds[bond]?.holds == true
+      else { continue }
+      relations.learn(bond, Relations.State(stamp: time, holds: false))
     }
   }
 }

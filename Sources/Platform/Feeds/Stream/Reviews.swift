@@ -9,11 +9,13 @@ package final class Reviews {
     fileprivate var partition: Int
     fileprivate var next: Int64
     fileprivate var isReplayed: Bool
+    fileprivate var blockCheck: BlockCheck?
 
     package init(_ entry: StreamEntry) {
       partition = entry.partition
       next = entry.next
       isReplayed = entry.isReplayed
+      blockCheck = entry.blockCheck
     }
   }
 
@@ -49,6 +51,11 @@ package final class Reviews {
   private func isComplete(_ review: Review, _ event: Event, _ entry: StreamEntry, _ ring: EventRing, isLastTry: Bool)
     -> Bool
   {
+    if let check = entry.blockCheck {
+      let blocks = review.facts.possibleBlocks(of: event, for: check.viewer)
+      guard blocks.allSatisfy({ reachesRing(review, ring, for: $0.user) }) else { return false }
+      if check.isOnlyReason { return true }
+    }
     let reached = review.progress[event.user]?.next ?? 0
     if entry.isLate, reached < entry.next { return false }
     // An edit may be between the results and the ring.
@@ -69,8 +76,12 @@ package final class Reviews {
 
   /// False if a lock may have left the ring before it has reached the results.
   private func knowsLock(of user: UserID, _ review: Review, _ ring: EventRing) -> Bool {
-    let needed = ring.needed[Int(user.partition(of: counts[.userActions]))]
-    return !mayRestrict(user) || review.progress[user]?.next ?? 0 >= needed
+    !mayRestrict(user) || reachesRing(review, ring, for: user)
+  }
+
+  /// Whether the results and the ring together have all actions of a user.
+  private func reachesRing(_ review: Review, _ ring: EventRing, for user: UserID) -> Bool {
+    review.progress[user]?.next ?? 0 >= ring.needed[Int(user.partition(of: counts[.userActions]))]
   }
 
   /// Whether the results would have a post by now, if it existed.
@@ -101,7 +112,9 @@ extension SocialReader {
   package func review(entries: [StreamEntry]) throws(DatabaseError) -> [Review] {
     let events = entries.compactMap { entry in entry.event.map { (event: $0, stamp: entry.stamp, isLate: entry.isLate) }
     }
-    var reviews = try review(events)
+    var viewers: [Int: UserID] = [:]
+    for (place, entry) in entries.enumerated() { viewers[place] = entry.blockCheck?.viewer }
+    var reviews = try review(events, viewers: viewers)
     // The gateway remembers only recent ids.
     let used = try withUsedIDs(among: events.filter(\.isLate).map(\.event))
     for place in events.indices where used.contains(events[place].event) { reviews[place].facts.isOverruled = true }

@@ -20,6 +20,8 @@ package struct StreamEntry: Sendable {
   var mentions: [(key: String, text: String, longerKeys: [String])] = []
   /// Whether it was read from the log, so that the ring may lack what became of it.
   var isReplayed = false
+  /// Set only in a stream's own copy, which then has its own review.
+  var blockCheck: BlockCheck?
   /// Where the record's value begins in `lines`.
   private var valueStart = 0
   /// The lines of a server-sent event without its id, and an empty line. Empty if the record is not a valid event, or is

@@ -10,12 +10,15 @@ package struct StreamFilter: Equatable {
   package struct Stored: Sendable {
     let progress: [PartitionName: SocialReader.Progress]
     let viewer: Viewer
+    let hasBlocks: Bool
     let names: MentionNames
 
-    /// Blocks.
-    package init(_ user: UserID, in results: SocialReader) throws(DatabaseError) {
+    /// Blocks. From `blockLimit` blocks on, the stream makes a `BlockCheck` for each event instead of loading them.
+    package init(_ user: UserID, in results: SocialReader, blockLimit: Int = 500) throws(DatabaseError) {
       progress = try results.progress(of: .timeline)
-      viewer = try results.view { view throws(DatabaseError) in try view.listeningViewer(user) }
+      (viewer, hasBlocks) = try results.view { view throws(DatabaseError) in
+        try view.listeningViewer(user, blockLimit: blockLimit)
+      }
       names = try results.names(of: user)
     }
   }
@@ -24,6 +27,8 @@ package struct StreamFilter: Equatable {
   package var type: EventType?
   package var subscriber = Subscriber()
   var names = MentionNames()
+  /// Whether the viewer's stored blocks were loaded.
+  private var hasBlocks = true
 
   package init() {}
 
@@ -33,6 +38,7 @@ package struct StreamFilter: Equatable {
     let known = StreamPosition(stored.progress, partitions)
     guard ring.continues(known) else { return false }
     subscriber.viewer = stored.viewer
+    hasBlocks = stored.hasBlocks
     names = stored.names
     for number in (ring.number(after: known) ?? ring.first)..<ring.end where ring.isNew(number, to: known) { learn(from: ring[number]) }
     return true
@@ -47,8 +53,16 @@ package struct StreamFilter: Equatable {
     return subscriber.wants(event, at: entry.stamp, isMentioned: isMentioned(in: entry))
   }
 
-  /// Whether the results must be asked about an entry that `takes` has let pass.
-  func needsReview(_ entry: StreamEntry, _ reviews: Reviews?) -> Bool {
+  /// What to ask the results about an entry that `takes` has let pass. Nil if it needs no review.
+  func reviewRequest(for entry: StreamEntry, _ reviews: Reviews?) -> StreamEntry? {
+    let isNeeded = needsReview(entry, reviews)
+    guard !hasBlocks, let viewer = subscriber.viewer.user, entry.event != nil else { return isNeeded ? entry : nil }
+    var own = entry
+    own.blockCheck = BlockCheck(viewer: viewer, isOnlyReason: !isNeeded)
+    return own
+  }
+
+  private func needsReview(_ entry: StreamEntry, _ reviews: Reviews?) -> Bool {
     guard let event = entry.event, !entry.lines.isEmpty else { return false }
     guard subscriber.viewer.user != nil, !entry.isLate else { return entry.isLate }
     if event.hasStoredSubject || Reaction(event, at: 0)?.post != nil { return true }

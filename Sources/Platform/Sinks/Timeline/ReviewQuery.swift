@@ -15,14 +15,18 @@ extension Event {
 }
 
 extension SocialReader {
-  /// Only a late event can be overruled.
-  package func review(_ events: [(event: Event, stamp: Int64, isLate: Bool)]) throws(DatabaseError) -> [Review] {
-    try view { view throws(DatabaseError) in try view.review(events) }
+  /// Only a late event can be overruled. `viewers` has, by an event's index, a user whose blocks to load for it.
+  package func review(_ events: [(event: Event, stamp: Int64, isLate: Bool)], viewers: [Int: UserID] = [:])
+    throws(DatabaseError) -> [Review]
+  {
+    try view { view throws(DatabaseError) in try view.review(events, viewers: viewers) }
   }
 }
 
 extension TimelineView {
-  fileprivate func review(_ events: [(event: Event, stamp: Int64, isLate: Bool)]) throws(DatabaseError) -> [Review] {
+  fileprivate func review(_ events: [(event: Event, stamp: Int64, isLate: Bool)], viewers: [Int: UserID])
+    throws(DatabaseError) -> [Review]
+  {
     let all = events.map { $0.event }
     var progress = try rows.progress(around: Set(all.map(\.user) + all.compactMap(\.other)))
     var posts = try originals(all.filter(\.hasStoredSubject).compactMap(\.about))
@@ -61,18 +65,25 @@ extension TimelineView {
     let places = all.filter { $0.type != .post }.compactMap(\.postInThread) + comments.compactMap(\.about)
     var threads = try threads(above: places)
     let tops = places.map(threads.top)
-    progress.merge(try rows.progress(around: Set(tops.map(\.author)).subtracting(progress.keys))) { first, _ in first }
+    var viewersBlocks: Set<Bond> = []
+    for (place, viewer) in viewers {
+      reviews[place].facts.relations.threads = threads
+      viewersBlocks.formUnion(reviews[place].facts.possibleBlocks(of: all[place], for: viewer))
+    }
+    let others = Set(tops.map(\.author) + viewersBlocks.map(\.user)).subtracting(progress.keys)
+    progress.merge(try rows.progress(around: others)) { first, _ in first }
     threads.tops.formUnion(all.filter { $0.type == .post && threads.parents[$0.postID] == nil }.map(\.postID))
     let found = RelationRows()
     found.relations = try relations(
       for: reactions, deletionsOf: named + all.filter(\.hasStoredSubject).compactMap(\.about), comments: comments,
       sanctionsOf: sanctionable + all.map { .user($0.user) }, in: threads)
-    // If the top of a thread is missing, streams must know whether it could matter.
+    // If the top of a thread is missing, streams must know whether it could matter: one block is enough.
     let adrift = comments.filter { $0.about.flatMap(threads.firstPost) == nil }.map(\.post.author)
     let audiences = [
       found.locks(of: tops.map(\.author) + all.map(\.user)), found.takedowns(of: tops), found.ties(around: comments),
     ]
-    try rows.run(found.around(adrift, kinds: [.block]) + audiences + [found.unhides(of: comments)])
+    let blocks = found.around(adrift, kinds: [.block], limit: { _ in 1 }) + [found.blocks(viewersBlocks)]
+    try rows.run(blocks + audiences + [found.unhides(of: comments)])
     return reviews.map { review in
       var facts = review.facts
       facts.relations = found.relations

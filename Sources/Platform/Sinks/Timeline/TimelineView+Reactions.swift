@@ -126,6 +126,26 @@ extension TimelineView {
     return (likes, written.values.filter { !$0.isSanctioned })
   }
 
+  /// All likes, comments and shares of these posts that no sanction hides.
+  package func allReactions(to posts: [PostID]) throws(DatabaseError) -> (likes: [Reaction], posts: [PostFacts]) {
+    let keys: [[any QueryValue]] = posts.map { [$0] }
+    var likes: [Reaction] = []
+    var ids: [PostID] = []
+    let liking = """
+      SELECT user, stamp FROM bond b INDEXED BY bond_liker WHERE target = ?1 AND kind = \(bond: .like) AND id IS NOT NULL
+      AND NOT \(ModerationTables.isSuspended("b.user"))
+      """
+    let writing = """
+      SELECT user, id FROM post INDEXED BY post_comment WHERE about = ?1 AND kind = \(post: .comment)
+      UNION ALL SELECT user, id FROM post INDEXED BY post_share WHERE about = ?1 AND kind = \(post: .share)
+      """
+    try rows.run([
+      LookUp(liking, keys, isOwn: false) { likes.append(Reaction($1.user(0), to: .post(posts[$0]), at: $1.integer(1))) },
+      LookUp(writing, keys, isOwn: false) { if let id = $1.entry(0) { ids.append(id) } },
+    ])
+    return (likes, try stored(ids).values.filter { !$0.isSanctioned })
+  }
+
   /// The shares of these posts by these people, at or after an id, unless sanctions hide them.
   package func shares(of posts: [PostID], by people: Set<UserID>, from start: EventID) throws(DatabaseError)
     -> [Reaction]

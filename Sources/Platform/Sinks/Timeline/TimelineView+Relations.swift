@@ -5,19 +5,9 @@ import Visibility
 /// Collects the rows of several look-ups in one `Relations`.
 final class RelationRows {
   var relations = Relations()
-  private(set) var bondRowCount = 0
+  /// The users whose rows have reached their limit in `around`, and so may be incomplete.
+  private(set) var truncated: Set<UserID> = []
 
-  /// An ended block moves from one table to the other, so one statement must read both.
-  private static func blocks(bonds: String, barriers: String) -> String {
-    """
-    SELECT user, kind, target, stamp, -1 FROM \(bonds)
-    UNION ALL SELECT user, \(bond: .block), target, since, until FROM \(barriers) AND kind = \(barrier: .block)
-    """
-  }
-
-  private static let ofTarget = blocks(
-    bonds: "bond INDEXED BY bond_blocker WHERE target = ?1 AND kind = \(bond: .block)",
-    barriers: "barrier WHERE target = ?1")
   /// With constant kinds, PostgreSQL may choose the partial indexes, and read all blocks of the target to find one.
   private static let ofPair = """
     SELECT user, kind, target, stamp, -1 FROM bond WHERE user = ?1 AND target = ?2 AND kind = ?3
@@ -25,7 +15,7 @@ final class RelationRows {
     WHERE user = ?1 AND target = ?2 AND kind = ?4
     """
 
-  /// Like `blocks`, with at most `?2` rows of each table.
+  /// At most `?2` rows of each table. An ended block moves from one to the other, so one statement must read both.
   private static func firstBlocks(bonds: String, barriers: String) -> String {
     """
     SELECT * FROM (SELECT user, kind, target, stamp, -1 AS until FROM \(bonds) LIMIT ?2) b
@@ -37,20 +27,17 @@ final class RelationRows {
   private static let firstOfTarget = firstBlocks(
     bonds: "bond INDEXED BY bond_blocker WHERE target = ?1 AND kind = \(bond: .block)",
     barriers: "barrier WHERE target = ?1")
-  private static let firstOfUser = firstBlocks(
-    bonds: "bond WHERE user = ?1 AND kind IN (\(bond: .mute), \(bond: .block))", barriers: "barrier WHERE user = ?1")
-  private static let ofSettings = """
-    SELECT user, kind, target, stamp, -1 FROM bond WHERE user = ?1 AND kind IN (\(bond: .lock), \(bond: .threadMute))
-    """
   private static let ofMute = """
     SELECT user, kind, target, stamp, -1 FROM bond WHERE user = ?1 AND kind = \(bond: .mute) AND target = ?2
     """
 
-  private static let lastingHides =
-    " UNION ALL SELECT user, \(bond: .hide), target, since, -1 FROM barrier WHERE user = ?1 AND kind = \(barrier: .hide)"
+  private static let lastingHides = """
+    SELECT user, \(bond: .hide) AS bond_kind, target, since, -1 AS until FROM barrier
+    WHERE user = ?1 AND kind = \(barrier: .hide)
+    """
   private static let ofHide = """
     SELECT user, kind, target, stamp, -1 FROM bond WHERE user = ?1 AND kind = \(bond: .hide) AND target = ?2
-    \(lastingHides) AND target = ?2
+    UNION ALL \(lastingHides) AND target = ?2
     """
 
   private static func target(of kind: Bond.Kind, _ row: any ResultRow, column: Int32) -> Bond.Target {
@@ -59,7 +46,6 @@ final class RelationRows {
   }
 
   private func add(_ row: any ResultRow) {
-    bondRowCount += 1
     guard let kind = Bond.Kind(rawValue: row.integer(1)) else { return }
     let bond = Bond(row.user(0), kind, Self.target(of: kind, row, column: 2))
     if row.integer(4) < 0 {
@@ -69,27 +55,31 @@ final class RelationRows {
     }
   }
 
-  /// The users' own bonds of these kinds, and all blocks by them and of them.
-  func around(_ users: [UserID], kinds: [Bond.Kind]) -> [LookUp] {
-    let keys: [[any QueryValue]] = users.map { [$0] }
-    let list = kinds.map { String($0.rawValue) }.joined(separator: ", ")
-    let own =
-      Self.blocks(bonds: "bond WHERE user = ?1 AND kind IN (\(list))", barriers: "barrier WHERE user = ?1")
-      + (kinds.contains(.hide) ? Self.lastingHides : "")
-    return [
-      LookUp(own, keys, isOwn: true) { self.add($1) }, LookUp(Self.ofTarget, keys, isOwn: false) { self.add($1) },
-    ]
+  private static func list(_ kinds: [Bond.Kind]) -> String { kinds.map { String($0.rawValue) }.joined(separator: ", ") }
+
+  /// The users' own bonds of these kinds, and the blocks by them and of them, up to a limit for each user.
+  func around(_ users: [UserID], kinds: [Bond.Kind], limit: (UserID) -> Int) -> [LookUp] {
+    var remaining: [Int] = users.map(limit)
+    let keys: [[any QueryValue]] = zip(users, remaining).map { [$0, $1] }
+    for (user, count) in zip(users, remaining) where count == 0 { truncated.insert(user) }
+    var own = Self.firstBlocks(
+      bonds: "bond WHERE user = ?1 AND kind IN (\(Self.list(kinds)))", barriers: "barrier WHERE user = ?1")
+    if kinds.contains(.hide) { own += " UNION ALL SELECT * FROM (\(Self.lastingHides) LIMIT ?2) h" }
+    let addRow: (Int, any ResultRow) -> Void = { place, row in
+      self.add(row)
+      remaining[place] -= 1
+      if remaining[place] == 0 { self.truncated.insert(users[place]) }
+    }
+    return [LookUp(own, keys, isOwn: true, row: addRow), LookUp(Self.firstOfTarget, keys, isOwn: false, row: addRow)]
   }
 
-  /// The user's mutes, and the blocks by and of the user. They are complete if `bondRowCount` stays below the limit.
-  func blocksAndMutes(of user: UserID, limit: Int) -> [LookUp] {
-    [
-      LookUp(Self.firstOfUser, [[user, limit]], isOwn: true) { self.add($1) },
-      LookUp(Self.firstOfTarget, [[user, limit]], isOwn: false) { self.add($1) },
-    ]
-  }
+  /// The user's mutes, and the blocks by and of the user.
+  func blocksAndMutes(of user: UserID, limit: Int) -> [LookUp] { around([user], kinds: [.mute, .block]) { _ in limit } }
 
-  func lockAndThreadMutes(of user: UserID) -> LookUp { LookUp(Self.ofSettings, [[user]], isOwn: true) { self.add($1) } }
+  func bonds(by user: UserID, kinds: [Bond.Kind]) -> LookUp {
+    let sql = "SELECT user, kind, target, stamp, -1 FROM bond WHERE user = ?1 AND kind IN (\(Self.list(kinds)))"
+    return LookUp(sql, [[user]], isOwn: true) { self.add($1) }
+  }
 
   func mutes(by user: UserID, of others: Set<UserID>) -> LookUp {
     LookUp(Self.ofMute, others.map { [user, $0] }, isOwn: true) { self.add($1) }
@@ -181,10 +171,10 @@ extension TimelineView {
     }
     let answers = limit > 0 ? [found.acceptances(of: user)] : []
     let blocks = RelationRows()
-    let own = [found.lockAndThreadMutes(of: user), followed]
+    let own = [found.bonds(by: user, kinds: [.lock, .threadMute]), followed]
     try rows.run(blocks.blocksAndMutes(of: user, limit: blockLimit) + own + answers)
     var viewer = Viewer(partial: user, found.relations)
-    if blocks.bondRowCount < blockLimit { viewer.learn(blocksAndMutes: blocks.relations, with: nil) }
+    if blocks.truncated.isEmpty { viewer.learn(blocksAndMutes: blocks.relations, with: nil) }
     return (viewer, follows.filter { !found.relations.isRemoved($0) })
   }
 
@@ -192,7 +182,7 @@ extension TimelineView {
   package func blocksAndMutes(of user: UserID, ifFewerThan limit: Int) throws(DatabaseError) -> Relations? {
     let found = RelationRows()
     try rows.run(found.blocksAndMutes(of: user, limit: limit))
-    return found.bondRowCount < limit ? found.relations : nil
+    return found.truncated.isEmpty ? found.relations : nil
   }
 
   package func blocksAndMutes(of user: UserID, with others: Set<UserID>) throws(DatabaseError) -> Relations {
@@ -202,31 +192,38 @@ extension TimelineView {
     return found.relations
   }
 
-  /// With all follows and ended bonds, so that later events can keep it up to date.
-  package func listeningViewer(_ user: UserID) throws(DatabaseError) -> Viewer {
+  /// With all follows and ended bonds, so that later events can keep it up to date. If the user's blocks reach the
+  /// limit, it has none of them.
+  package func listeningViewer(_ user: UserID, blockLimit: Int) throws(DatabaseError)
+    -> (viewer: Viewer, hasBlocks: Bool)
+  {
     let found = RelationRows()
-    let own = found.around([user], kinds: [.mute, .block, .threadMute]) + [found.follows(by: user)]
+    try rows.run(found.around([user], kinds: [.block]) { _ in blockLimit })
+    if !found.truncated.isEmpty { found.relations = Relations() }
+    let own = [found.bonds(by: user, kinds: [.mute, .threadMute]), found.follows(by: user)]
     try rows.run(own + [found.ends(of: user), found.acceptances(of: user)])
-    return Viewer(user, found.relations)
+    return (Viewer(user, found.relations), found.truncated.isEmpty)
   }
 
-  /// The blocks and removals by a user and of the user.
-  package func followBarriers(around user: UserID) throws(DatabaseError) -> Relations {
+  /// The blocks and removals by a user and of the user. Nil if the blocks are too many.
+  package func followBarriers(around user: UserID, ifFewerThan limit: Int) throws(DatabaseError) -> Relations? {
     let found = RelationRows()
-    try rows.run(found.around([user], kinds: [.block]) + [found.removals(by: user), found.acceptances(of: user)])
-    return found.relations
+    let blocks = found.around([user], kinds: [.block]) { _ in limit }
+    try rows.run(blocks + [found.removals(by: user), found.acceptances(of: user)])
+    return found.truncated.isEmpty ? found.relations : nil
   }
 
   /// What the keepers below these posts have blocked and hidden, and the restrictions of the threads of `answered`.
-  package func defences(below posts: [PostID], answered: [PostID], in threads: Threads) throws(DatabaseError)
-    -> Relations
+  /// The `truncated` keepers have reached their limits.
+  package func defences(below posts: [PostID], answered: [PostID], in threads: Threads, limit: (UserID) -> Int)
+    throws(DatabaseError) -> (relations: Relations, truncated: Set<UserID>)
   {
     let found = RelationRows()
     found.relations.threads = threads
     let tops = answered.map(threads.top)
     let keepers = Set((posts + tops).map(\.author))
-    try rows.run(found.around(Array(keepers), kinds: [.block, .hide]) + found.restrictions(of: tops))
-    return found.relations
+    try rows.run(found.around(Array(keepers), kinds: [.block, .hide], limit: limit) + found.restrictions(of: tops))
+    return (found.relations, found.truncated)
   }
 
   /// The blocks between the people of these reactions, the deletions of these posts, and the sanctions of these targets.

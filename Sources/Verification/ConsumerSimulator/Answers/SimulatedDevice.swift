@@ -20,6 +20,7 @@ final class SimulatedDevice {
   private var expected: ExpectedStream
   private var listener: Listener?
   private var index = ListenerIndex()
+  private var connections = 0
   private var lastID: String?
   /// How far the stream was judged.
   private var position = StreamPosition(next: Array(repeating: 0, count: numbers.count))
@@ -37,7 +38,10 @@ final class SimulatedDevice {
     var filter = StreamFilter()
     filter.subscriber.isHome = isHome
     filter.subscriber.isServer = false
-    while try !filter.inform(StreamFilter.Stored(user, in: results.reader), &ring, Self.numbers) {
+    connections += 1
+    // Every third connection is that of a user with too many blocks to load.
+    let limit: Int = connections % 3 == 0 ? 0 : .max
+    while try !filter.inform(StreamFilter.Stored(user, in: results.reader, blockLimit: limit), &ring, Self.numbers) {
       try results.catchUp([.timeline])
     }
     let id = lastID.map { StreamID.split($0, Self.numbers).id }
