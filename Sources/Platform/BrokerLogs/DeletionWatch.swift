@@ -12,7 +12,8 @@ import Synchronization
 /// and a record that brings erased words back.
 ///
 /// It reads each partition of `user-actions` from where erasure has come to, both in the log and in the results, up to its
-/// first deletion. Once it knows one and has seen every partition, it reads no more until the next erasure.
+/// first deletion. Once it knows one and has seen every partition, it reads no more until the next erasure. After a
+/// restart it continues at a `DeletionCheckpoint`.
 package final class DeletionWatch: Sendable {
   package struct Finding: Sendable, Equatable {
     /// Unix milliseconds. Nil if everything is erased.
@@ -31,12 +32,9 @@ package final class DeletionWatch: Sendable {
 
   package init() {}
 
-  /// Runs until the task is cancelled. `lastCleaning` gives the journal of the last erasure that has cleaned the results.
-  package func run(
-    servers: String, counts: PartitionCounts, results: SocialReader,
-    lastCleaning: @escaping @Sendable () throws -> [UInt8]
-  ) async {
-    var search = Search(servers: servers, counts: counts, results: results, lastCleaning: lastCleaning)
+  /// Runs until the task is cancelled.
+  package func run(servers: String, counts: PartitionCounts, results: SocialReader, notes: any ErasureNotes) async {
+    var search = Search(servers: servers, counts: counts, results: results, notes: notes)
     while !Task.isCancelled {
       do {
         defer { horizons.withLock { $0 = search.journal.erasedBelow } }
@@ -61,7 +59,7 @@ private struct Search {
   private let servers: String
   private let counts: PartitionCounts
   private let results: SocialReader
-  private let lastCleaning: @Sendable () throws -> [UInt8]
+  private let notes: any ErasureNotes
   private let journals: BrokerLogs
   private let histories: Histories
   var reader: TopicReader?
@@ -79,15 +77,16 @@ private struct Search {
   private var place: Int32?
   /// That deletion, if the log still has it although the journal calls it erased.
   private var leftover: (partition: Int32, offset: Int64)?
+  private var checkpoint = DeletionCheckpoint()
+  private var savedCheckpoint = DeletionCheckpoint()
+  private var checkpointIsDue = ContinuousClock.now
+  private var hasCaughtUp = false
 
-  init(
-    servers: String, counts: PartitionCounts, results: SocialReader,
-    lastCleaning: @escaping @Sendable () throws -> [UInt8]
-  ) {
+  init(servers: String, counts: PartitionCounts, results: SocialReader, notes: any ErasureNotes) {
     self.servers = servers
     self.counts = counts
     self.results = results
-    self.lastCleaning = lastCleaning
+    self.notes = notes
     histories = Histories(servers: servers)
     journals = BrokerLogs(servers: servers, clientID: "streamsocial-deletions")
   }
@@ -104,7 +103,7 @@ private struct Search {
     if journal == Journal(), let place { isCut = try await topic.offset(of: place, at: .earliest) ?? 0 > 0 }
     if isCut || journal != Journal() || .now >= journalIsDue { try await readJournal() }
     if cleanedBelow != journal.erasedBelow {
-      let present = try await WorkerThread.run { [lastCleaning] in Journal(try lastCleaning()) }
+      let present = try await WorkerThread.run { [notes] in Journal(try notes.lastCleaning()) }
       if present.erasedBelow != cleanedBelow { hasBegun = false }
       cleanedBelow = present.erasedBelow
       cleanedUntil = present.erasedUntil ?? 0
@@ -113,11 +112,12 @@ private struct Search {
       hasBegun = false
     }
     if !hasBegun {
+      try await restoreCheckpoint(from: &topic)
       for number in 0..<counts[.userActions] {
         var first = erasedBelow(in: PartitionName(.userActions, number))
         // Erasure leaves no deletion in the log itself. But the journal of a promoted standby may be ahead of its log.
         if first > 0, let start = try await topic.offset(of: number, at: .earliest) { first = min(first, start) }
-        open[number] = first
+        open[number] = max(first, checkpoint.marks[number]?.offset ?? 0)
       }
       oldest = nil
       leftover = nil
@@ -130,6 +130,7 @@ private struct Search {
     for answer in answers {
       guard let next = open[answer.partition] else { continue }
       if answer.error == .offsetOutOfRange {
+        checkpoint.marks[answer.partition] = nil
         let start = try await topic.offset(of: answer.partition, at: .earliest) ?? 0
         var piece = LogPiece(next: start)
         if next < start { piece = try await histories.read(PartitionName(.userActions, answer.partition), from: next) }
@@ -142,6 +143,7 @@ private struct Search {
         hasMore = hasMore || open[answer.partition] ?? .max < answer.lastStableOffset
       }
     }
+    await saveCheckpointIfDue(isAtEnd: !hasMore)
     if hasMore { return nil }
     if oldest != nil { open = [:] }
     let since = min(journal.erasedUntil ?? 0, cleanedUntil)
@@ -149,7 +151,32 @@ private struct Search {
     return .init(oldest: [oldest, replacement].compactMap(\.self).min(), isInUse: journal != Journal())
   }
 
+  private mutating func restoreCheckpoint(from topic: inout TopicReader) async throws {
+    let horizons: [Int64] = (0..<counts[.userActions]).flatMap { number -> [Int64] in
+      let name = PartitionName(.userActions, number)
+      return [journal.erasedBelow[name] ?? 0, cleanedBelow[name] ?? 0]
+    }
+    var restored = DeletionCheckpoint(basis: "\(journal.erasedUntil ?? 0) \(horizons)")
+    let stored = try await WorkerThread.run { [notes] in try notes.deletionCheckpoint() }
+    try await restored.restore(stored, partitions: counts[.userActions], from: &topic)
+    (checkpoint, savedCheckpoint, hasCaughtUp) = (restored, restored, false)
+  }
+
+  /// When the search first reaches its end, and otherwise once a minute, if that spares the next start enough records.
+  private mutating func saveCheckpointIfDue(isAtEnd: Bool) async {
+    let isDue = .now >= checkpointIsDue || isAtEnd && !hasCaughtUp
+    hasCaughtUp = hasCaughtUp || isAtEnd
+    guard isDue, checkpoint.lead(over: savedCheckpoint) >= 10_000 else { return }
+    checkpointIsDue = .now + .seconds(60)
+    // A gateway may have read-only access to the results.
+    let saved: Void? = try? await WorkerThread.run { [notes, value = checkpoint.value] in
+      try notes.saveDeletionCheckpoint(value)
+    }
+    if saved != nil { savedCheckpoint = checkpoint }
+  }
+
   private mutating func take(_ answer: FetchedPartition, from offset: Int64) async throws {
+    if let mark = try DeletionCheckpoint.firstMark(in: answer, from: offset) { checkpoint.marks[answer.partition] = mark }
     var records: [LogRecord] = []
     let mayHaveReturned = journal.erasedUntil != nil
     let next = try answer.records(at: offset..<Int64.max) { record, _ in

@@ -123,7 +123,7 @@ final class GatewayService: @unchecked Sendable {
         await upgrade.run(say: say)
       }
       deletionSearch = Task.detached { [deletions, servers = bootstrapServers, place = reader.place] in
-        await deletions.run(servers: servers, counts: counts, results: SocialReader(place)) { try place.lastCleaning() }
+        await deletions.run(servers: servers, counts: counts, results: SocialReader(place), notes: place)
       }
       streams = Streams(loop, reader, producer, bootstrapServers: bootstrapServers, PartitionNumbers(counts))
       streams?.reviews.mayBeSanctioned = facts.mayBeSanctioned

@@ -55,6 +55,22 @@ public enum ResultPlace: Sendable, CustomStringConvertible {
   }
 }
 
+extension ResultPlace: ErasureNotes {
+  package func deletionCheckpoint() throws(DatabaseError) -> [UInt8] {
+    switch self {
+    case .files(let directory): FileCleaning(directory).deletionCheckpoint()
+    case .database(let store): try store.deletionCheckpoint()
+    }
+  }
+
+  package func saveDeletionCheckpoint(_ value: [UInt8]) throws {
+    switch self {
+    case .files(let directory): try FileCleaning(directory).saveDeletionCheckpoint(value)
+    case .database(let store): try store.saveDeletionCheckpoint(value)
+    }
+  }
+}
+
 extension SocialReader {
   /// Only one thread at a time reads a sink's files through the same reader.
   public convenience init(_ place: ResultPlace) { self.init(store: place.store) }

@@ -74,6 +74,14 @@ package struct FileCleaning {
     try PosixFileSystem().replace(notePath, with: note, durable: true)
   }
 
+  private var checkpointPath: String { directory + "/deletion-checkpoint.json" }
+
+  package func deletionCheckpoint() -> [UInt8] { (try? PosixFileSystem().contents(of: checkpointPath)) ?? [] }
+
+  package func saveDeletionCheckpoint(_ value: [UInt8]) throws {
+    try PosixFileSystem().replace(checkpointPath, with: value, durable: false)
+  }
+
   private func eachFile(of sink: Sink, _ body: (PartitionName, Connection) throws(DatabaseError) -> Void)
     throws(DatabaseError)
   {
