@@ -6,6 +6,7 @@ import itertools
 import json
 import os
 import re
+import sqlite3
 import sys
 import urllib.parse
 from unittest import mock
@@ -20,6 +21,7 @@ from support.monitoring.browser import Browser
 from support.paths import ROOT
 from support.platform.history import FRIENDS, ORDINARY, PRIVATE, STAR, TROLL, VETERAN, History, event, fans, post_id
 from support.platform.platform_processes import Consumer, Gateway
+from support.platform.stream import Stream
 from support.waiting import until
 
 pytestmark = pytest.mark.skipif(sys.platform != "linux", reason="skipped: needs LD_PRELOAD")
@@ -39,7 +41,7 @@ EXEMPT = {
     rf"/v1/users/({VETERAN}|{STAR}|{PRIVATE})/export": "the response has the user's whole history",
     rf"/v1/users/({VETERAN}|{STAR}|{PRIVATE})/unread": "it stops at 100, which the small history does not reach",
     rf"/v1/users/{PRIVATE}/notifications": "the small history does not fill a page; an entry checks up to 500 requests",
-    r"/v1/search\?q=&": "it skips up to 5,000 comments, which the small history does not reach",
+    r"/v1/search\?q=&": "it skips comments up to the end of its window, which this history does not reach",
 }
 
 
@@ -234,8 +236,9 @@ def odd_time(start, number):
     return start + (2 * number + 1.5) / 1000
 
 
-def cursor_time(app, text):
-    return int(API(app.gateway.port).get("/v1/search", q=text)["next"].split("-")[1])
+def first_page(app, text):
+    page = API(app.gateway.port).get("/v1/search", q=text)
+    return page["posts"], page["next"]
 
 
 def test_the_blocks_of_strangers_change_neither_the_pages_of_a_star_nor_their_work(app):
@@ -257,13 +260,38 @@ def test_the_blocks_of_strangers_change_neither_the_pages_of_a_star_nor_their_wo
     before = answers()
     assert [path for path, (status, _) in before.items() if status != 200] == [f"users/{blocker}?as={STAR}&"]
     app.send([event("block", user, target_id=target) for user in range(20_000, 20_400) for target in (STAR, PRIVATE)])
+    app.send([event("block", user, target_id=STAR) for user in range(20_400, 21_000)])
     assert answers() == before
 
     paths = [f"/v1/{path}limit=10" for path in own[:3] + visited[:4]]
+    quiet = event("post", STAR, app.history.start, text="Small news")
+    app.send([quiet], [event("like", ORDINARY, post_id=post_id(quiet))])
+    paths += [f"/v1/{path}?after={app.after}" for path in (f"posts/{post_id(quiet)}", f"users/{STAR}")]
+    paths.append(f"/v1/stream?home={STAR}")
     few = {path: app.work(path) for path in paths}
-    app.send([event("block", user, target_id=STAR) for user in range(20_400, 24_000)])
+    app.send([event("block", user, target_id=STAR) for user in range(21_000, 24_000)])
     grown = {path: found for path in paths if (found := excess(few[path], app.work(path, baseline=few[path])))}
     assert not grown
+
+
+def test_a_stream_with_too_many_blocks_to_load_still_obeys_them(app):
+    viewer, blocker, blocked, friend = range(200, 204)
+    hidden = event("post", blocker, text="Old")
+    app.send(
+        [hidden, *(event("follow", viewer, target_id=user) for user in (blocker, blocked, friend))],
+        [event("block", user, target_id=viewer) for user in (*range(25_000, 25_500), blocker)],
+        [event("block", viewer, target_id=blocked)],
+    )
+    with contextlib.closing(Stream(app.gateway, f"/v1/stream?home={viewer}")) as stream:
+        app.send(
+            [event("post", user, text=f"Hidden, @{viewer}") for user in (blocker, blocked, 25_000)],
+            [event("share", friend, post_id=post_id(hidden))],
+            [event("comment", friend, post_id=post_id(hidden), text=f"Hidden, @{viewer}")],
+            [event("post", friend, text="Shown")],
+        )
+        assert stream.next()[1]["event"].get("text") == "Shown"
+        app.send([event("unblock", blocker, target_id=viewer)], [event("post", blocker, text="Back")])
+        assert stream.next()[1]["event"].get("text") == "Back"
 
 
 @pytest.mark.long
@@ -289,25 +317,28 @@ def test_the_exempt_inbox_requests_stop_growing_at_their_limits(app):
 
 @pytest.fixture(scope="module")
 def buried(app):
-    """Texts that a search for `zebra` does not reach within one budget."""
+    """Texts that a search for `zebra` does not reach within one window."""
     texts = [f"old zebra{number}" for number in range(48)]
     then = app.history.start - 50_000
     app.send([event("post", 81 if number % 4 else 82, then - number, text=text) for number, text in enumerate(texts)])
+    # They have the same indexed prefix, and are in the partition that has too many terms to expand `zebra`.
+    count = 1000 if isinstance(app.database, PostgresWork) else 5500
+    app.send([event("lock", 84), *(event("post", 84, odd_time(then + 9000, n), text="zebu yak") for n in range(count))])
+    # Empty slices and sampled comments stand for the texts without a match.
+    times = [int(then + 100 + 30 * number) * 1000 + 1 for number in range(250)]
     if isinstance(app.database, PostgresWork):
-        # Empty slices stand for those without a match.
-        newest = int(app.history.start * 1000) + 10**8
-        slices = f"SELECT -n, 20000, {newest} + 2 * n + 1, {newest} + 2 * n + 1 FROM generate_series(1, 1000) n"
-        app.database.server.sql(f"INSERT INTO streamsocial_search_index_1.slice {slices}")
-        app.send([event("post", 84, text="zebu") for _ in range(1000)])
+        slices = ", ".join(f"({-1 - number}, 20000, {time}, {time})" for number, time in enumerate(times[::4]))
+        app.database.server.sql(f"INSERT INTO streamsocial_search_index_1.slice VALUES {slices}")
     else:
-        # They have the same indexed prefix, and are in the partition that has too many terms to expand `zebra`.
-        private = [event("post", 84, odd_time(then + 1, n), text="zebu") for n in range(5500)]
-        private += [event("post", 84, then, text="zebra0 " * 40) for _ in range(130)]
-        app.send([event("lock", 84), *private])
+        paths = list(app.gateway.log.parent.glob("platform/search-index/user-actions-*.db"))
+        for number, path in enumerate(paths):
+            with contextlib.closing(sqlite3.connect(path, timeout=60)) as file, file:
+                rows = [(time,) for time in times[number :: len(paths)]]
+                file.executemany("INSERT INTO doc VALUES (? << 20, 4092, 85, randomblob(16), x'00', '', '')", rows)
     return texts
 
 
-def test_a_search_that_runs_out_of_budget_continues_at_its_cursor(app, buried):
+def test_a_search_continues_in_the_next_window(app, buried):
     pages = app.pages("zebra")
     assert pages[0] == [] and list(itertools.chain(*pages)) == buried
     assert app.pages("from:82") == [buried[::4]]
@@ -315,7 +346,13 @@ def test_a_search_that_runs_out_of_budget_continues_at_its_cursor(app, buried):
 
 
 def test_a_search_cursor_does_not_have_the_time_of_a_hidden_post(app, buried):
-    assert cursor_time(app, "zebra") % 2 == 0
+    assert int(first_page(app, "zebra")[1].split("-")[1]) % 60_000 == 0
+
+
+def test_a_search_page_does_not_depend_on_the_words_of_hidden_posts(app, buried):
+    for text in ("zebu", "zebu yak", "yak-zebu", "zebra"):
+        assert first_page(app, text) == first_page(app, "missing"), text
+        assert first_page(app, f"from:84 {text}") == first_page(app, "from:84 missing"), text
 
 
 def test_private_completions_do_not_change_the_pages_of_a_search(app, buried):
@@ -326,32 +363,51 @@ def test_private_completions_do_not_change_the_pages_of_a_search(app, buried):
 
 
 @pytest.mark.long
-def test_long_runs_without_a_visible_match_end_at_rounded_cursors(app):
+def test_long_runs_without_a_visible_match_reveal_neither_words_nor_times(app):
     start = app.history.start + 3300
     post = event("post", 93, start, text="ebb flow")
     app.send([post, event("comment", 99, start + 0.5, post_id=post_id(post), text="First")])
-    words = ("tide ebb", "tide flow")
+    texts = [("tide ebb", "tide flow")[number % 2] + (" @97" if number < 20_050 else "") for number in range(22_000)]
     app.send(
-        [event("comment", 96, odd_time(start + 1, n), post_id=post_id(post), text=words[n % 2]) for n in range(22_000)],
-        [event("block", 93, target_id=96)],
+        [event("comment", 96, odd_time(start + 1, n), post_id=post_id(post), text=one) for n, one in enumerate(texts)],
+        [event("block", 93, target_id=96), event("post", 99, start - 1, text="tide @97")],
     )
-    assert cursor_time(app, "tide") % 2 == 0
+    assert app.pages("tide")[0] == ["tide @97"]
+    assert first_page(app, "tide")[1] == first_page(app, "missing")[1]
+
+    def inbox():
+        page = app.gateway.get("/v1/users/97/notifications")
+        return [one["names"] for one in page["notifications"]], page["next"]
+
+    # The planted mentions have nearly used up the budget.
+    assert inbox() == ([[99]], None)
+    shy = range(300, 320)
+    app.send([event("lock", user) for user in shy], [event("post", user, text="@97") for user in list(shy) * 100])
+    assert inbox() == ([[99]], None)
+    app.send([event("post", shy[0], text="@97") for _ in range(100)])
+    names, cursor = inbox()
+    assert names == [] and cursor.endswith("0-7000-8000-000000000000")
 
     thread = f"/v1/posts/{post_id(post)}"
     cursor = app.gateway.get(thread)["next"]
     assert cursor.endswith("0-7000-8000-000000000000")
     assert [one["text"] for one in app.gateway.get(f"{thread}?before={cursor}")["comments"]] == ["First"]
 
-    page, empty_pages = {"posts": [], "next": f"0-{int(start + 46) * 1000}-0"}, -1
-    while not page["posts"]:
-        assert int(page["next"].split("-")[1]) % 2 == 0
-        page, empty_pages = app.gateway.get(f"/v1/search?before={page['next']}"), empty_pages + 1
-    assert empty_pages > 0 and page["posts"][0]["text"] == "ebb flow"
-
+    assert app.gateway.get(f"/v1/search?before=0-{int(start + 46) * 1000}-0")["posts"][0]["text"] == "ebb flow"
     for text in ("ebb flow", "ebb-flow"):
-        pages = app.pages(text)
-        assert list(itertools.chain(*pages)) == ["ebb flow"]
-        assert pages[0] == [] or isinstance(app.database, PostgresWork)
+        assert list(itertools.chain(*app.pages(text))) == ["ebb flow"]
+
+
+@pytest.mark.long
+def test_hidden_mentions_do_not_decide_whether_a_late_one_is_unread(app):
+    reader, shy, start = 400, range(402, 558, 3), app.history.start
+    app.send(
+        [event("lock", user) for user in shy],
+        [event("post", user, start + 1, text=f"@{reader}") for user in list(shy) * 100],
+        [event("mark_read", reader)],
+        [event("post", 399, start, text=f"Late, @{reader}")],
+    )
+    assert app.gateway.get(f"/v1/users/{reader}/unread")["unread"] == 1
 
 
 @pytest.mark.long

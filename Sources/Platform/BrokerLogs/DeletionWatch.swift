@@ -47,6 +47,7 @@ package final class DeletionWatch: Sendable {
         latest.withLock { $0 = found }
       } catch {
         if error is DatabaseError || error is SocialReader.TimelineBehind { latest.withLock { $0 = nil } }
+        if case BrokerError.refused(code: .topicAuthorizationFailed, _) = error { latest.withLock { $0 = nil } }
         search.reader = nil
         try? await Task.sleep(for: .seconds(2))
       }
