@@ -48,7 +48,7 @@ def oldest_deletion(gateway):
 @pytest.mark.long
 @pytest.mark.parametrize("store", ["sqlite", "postgres"])
 def test_the_search_resumes_at_its_checkpoint_unless_the_log_is_another(start_cluster, stack, monkeypatch, store):
-    cluster, other = start_cluster(brokers=1), start_cluster(brokers=1)
+    cluster, other = start_cluster(brokers=1), start_cluster("other", brokers=1)
     for one in (cluster, other):
         for topic in ("user-actions", "content-interactions", "system-events"):
             one.create_topic(topic, 1, 1, [("retention.ms", "-1")])

@@ -39,4 +39,4 @@ def test_a_notification_takes_few_look_ups(start_cluster, tmp_path):
         until(lambda: len(receiver.accepted) >= 3 * len(posts), 120, "the notifications arrive")
         work = {name: (total - before[name]) / (3 * len(posts)) for name, total in database.total().items()}
         print(f"For each notification: {work}")
-        assert work["statements"] < 40 and work["steps"] < 1500
+        assert work["statements"] < 32 and work["steps"] < 750

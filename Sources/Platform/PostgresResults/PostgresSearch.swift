@@ -166,8 +166,8 @@ struct PostgresSearch: SearchTables {
     }
     var hits = try read(
       """
-      SELECT \(columns) FROM (
-        SELECT * FROM doc WHERE (time, \(position) AND time >= $8::bigint ORDER BY time \(order) LIMIT $7::bigint) AS recent
+      SELECT \(columns) FROM (SELECT * FROM doc WHERE (time, \(position) AND time >= $8::bigint
+        ORDER BY time \(order) LIMIT $7::bigint) AS recent
       WHERE \(matches) ORDER BY time \(order) LIMIT $5::bigint
       """, (search.phrases.isEmpty ? Int64.max : recentCount).parameter, search.since.parameter)
     if hits.count == count || search.phrases.isEmpty { return hits }
