@@ -177,7 +177,9 @@ private struct Search {
   }
 
   private mutating func take(_ answer: FetchedPartition, from offset: Int64) async throws {
-    if let mark = try DeletionCheckpoint.firstMark(in: answer, from: offset) { checkpoint.marks[answer.partition] = mark }
+    if let mark = try DeletionCheckpoint.firstMark(in: answer, from: offset) {
+      checkpoint.marks[answer.partition] = mark
+    }
     var records: [LogRecord] = []
     let mayHaveReturned = journal.erasedUntil != nil
     let next = try answer.records(at: offset..<Int64.max) { record, _ in

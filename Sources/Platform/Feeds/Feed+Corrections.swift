@@ -61,7 +61,9 @@ extension Feed {
     if posts.isEmpty { return [:] }
     let threads = try view.threads(above: inThreads)
     var loaded = try view.defences(below: posts, answered: inThreads, in: threads) { _ in preloadedBlocks }
-    func lacksBlocks(_ post: PostID) -> Bool { !loaded.truncated.isDisjoint(with: loaded.relations.keepers(below: post)) }
+    func lacksBlocks(_ post: PostID) -> Bool {
+      !loaded.truncated.isDisjoint(with: loaded.relations.keepers(below: post))
+    }
     if !loaded.truncated.isEmpty {
       // Start from the shorter list: a keeper's blocks, or the reactions.
       let open = posts.filter(lacksBlocks)

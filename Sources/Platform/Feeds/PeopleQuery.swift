@@ -216,7 +216,8 @@ extension Feed {
     let allBlocks = try view.followBarriers(around: user, ifFewerThan: limit)
     var followers: [Reaction] = []
     if allBlocks == nil {
-      followers = try view.fans(of: .user(user), before: .afterAll, count: .max).filter { !$0.isSuspended }.map(\.reaction)
+      followers = try view.fans(of: .user(user), before: .afterAll, count: .max).filter { !$0.isSuspended }.map(
+        \.reaction)
     }
     let blocks: Relations = if let allBlocks { allBlocks } else { try view.ties(for: follows + followers) }
     let locked = try view.locked(among: follows.map(\.recipient))

@@ -115,7 +115,8 @@ struct PostgresSearch: SearchTables {
     case .author(let user):
       let own = "SELECT id FROM doc WHERE user = ?1 AND id < ?2 ORDER BY id DESC LIMIT 1 OFFSET ?3"
       let ids: [EventID] = try rows.all(
-        "SELECT * FROM (\(own)) AS one", user, EventID(atLeast: time), SearchWindow.authorTexts, read: { $0.eventID(0) })
+        "SELECT * FROM (\(own)) AS one", user, EventID(atLeast: time), SearchWindow.authorTexts, read: { $0.eventID(0) }
+      )
       return ids.first?.milliseconds
     }
   }

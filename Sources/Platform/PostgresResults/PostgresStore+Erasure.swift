@@ -43,7 +43,9 @@ extension PostgresStore {
   package func noteCleaning(_ note: [UInt8]) throws(DatabaseError) { try setComment(note, on: "platform") }
 
   package func deletionCheckpoint() throws(DatabaseError) -> [UInt8] { try comment(on: "generation") }
-  package func saveDeletionCheckpoint(_ value: [UInt8]) throws(DatabaseError) { try setComment(value, on: "generation") }
+  package func saveDeletionCheckpoint(_ value: [UInt8]) throws(DatabaseError) {
+    try setComment(value, on: "generation")
+  }
 
   private func comment(on table: String) throws(DatabaseError) -> [UInt8] {
     let sql = "SELECT coalesce(obj_description(to_regclass($1::text), 'pg_class'), '')"

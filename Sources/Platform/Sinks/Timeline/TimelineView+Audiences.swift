@@ -163,7 +163,8 @@ extension TimelineView {
   /// All whom a user has accepted or removed, or with whom there was a block, and the states of their follows.
   package func guests(of owner: UserID) throws(DatabaseError) -> (users: [UserID], ties: Relations) {
     let found = RelationRows()
-    let answers = found.around([owner], kinds: [.block, .acceptance], limit: { _ in .max }) + [found.removals(by: owner)]
+    let answers =
+      found.around([owner], kinds: [.block, .acceptance], limit: { _ in .max }) + [found.removals(by: owner)]
     try rows.run(answers + [found.locks(of: [owner])])
     let users = Array(found.relations.counterparts(of: owner))
     try rows.run([found.states(of: users.map { Bond($0, .follow, .user(owner)) })])

@@ -140,7 +140,9 @@ extension TimelineView {
       UNION ALL SELECT user, id FROM post INDEXED BY post_share WHERE about = ?1 AND kind = \(post: .share)
       """
     try rows.run([
-      LookUp(liking, keys, isOwn: false) { likes.append(Reaction($1.user(0), to: .post(posts[$0]), at: $1.integer(1))) },
+      LookUp(liking, keys, isOwn: false) {
+        likes.append(Reaction($1.user(0), to: .post(posts[$0]), at: $1.integer(1)))
+      },
       LookUp(writing, keys, isOwn: false) { if let id = $1.entry(0) { ids.append(id) } },
     ])
     return (likes, try stored(ids).values.filter { !$0.isSanctioned })

@@ -74,7 +74,9 @@ final class RelationRows {
   }
 
   /// The user's mutes, and the blocks by and of the user.
-  func blocksAndMutes(of user: UserID, limit: Int) -> [LookUp] { around([user], kinds: [.mute, .block]) { _ in limit } }
+  func blocksAndMutes(of user: UserID, limit: Int) -> [LookUp] {
+    around([user], kinds: [.mute, .block]) { _ in limit }
+  }
 
   func bonds(by user: UserID, kinds: [Bond.Kind]) -> LookUp {
     let sql = "SELECT user, kind, target, stamp, -1 FROM bond WHERE user = ?1 AND kind IN (\(Self.list(kinds)))"
