@@ -37,6 +37,7 @@ public final class Connection {
     }
     handle = opened
     sqlite3_busy_timeout(opened, patienceMilliseconds)
+    _ = streamsocial_sqlite_keep_plans(opened)
   }
 
   // SQLite keeps the connection open until all statements are released.

@@ -106,6 +106,7 @@ public final class Statement {
 
 extension Statement {
   public var columnCount: Int32 { sqlite3_column_count(handle) }
+  package var recompilations: Int { Int(sqlite3_stmt_status(handle, SQLITE_STMTSTATUS_REPREPARE, 0)) }
 
   /// A column's value for display: numbers and text unchanged, bytes as hexadecimal digits, or `NULL`.
   public func description(of column: Int32) -> String {

@@ -84,3 +84,17 @@ private func temporaryFile() -> String {
   try connection.transaction { () throws(DatabaseError) in try connection.execute(fill) }
   #expect(try connection.integer("SELECT count(*) FROM t") == 1)
 }
+
+@Test func onlyASchemaChangeRecompilesAStatement() throws {
+  let connection = try Connection(path: ":memory:", .write)
+  try connection.execute("CREATE TABLE t(kind, target); CREATE INDEX partial ON t(target) WHERE kind = 1")
+  let select = try connection.prepare("SELECT 1 FROM t WHERE kind = ?1 AND target = 7 LIMIT ?1")
+  for kind: Int64 in [1, 1, 2] {
+    select.bind(1, kind)
+    try select.run()
+  }
+  #expect(select.recompilations == 0)
+  try connection.execute("DROP INDEX partial")
+  try select.run()
+  #expect(select.recompilations == 1)
+}
