@@ -73,7 +73,7 @@ def test_tried_groups_of_both_kinds_get_the_sources_positions_again(region, tmp_
     assert here.committed([TopicPartition("posts", 0)], 30)[0].metadata == "x" * 5000
     here.close()
     at(east, "groups", "delete", "billing")
-    until(lambda: "copies here: billing" in mirror(west, "status", "east"), 30, "the deleted group is named")
+    until(lambda: "offsets here: billing" in mirror(west, "status", "east"), 30, "the deleted group is named")
     follow_a_share_group(east, west)
     rejoin_and_switch_with_a_share_group(east, west, tmp_path / "saved")
 
