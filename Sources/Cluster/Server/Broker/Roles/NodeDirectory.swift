@@ -77,8 +77,6 @@ struct NodeDirectory {
       // Somebody may have copied the files while the broker wrote them.
       try directory.forgetBoot()
       try stateFile.markIncomplete()
-    } else {
-      try stateFile.renew()
     }
     let cleanEpoch = try directory.takeCleanShutdown()
     log.info("starting", "cluster=\(clusterID) directory=\"\(path)\" clean_shutdown=\(cleanEpoch != nil)")
@@ -102,7 +100,11 @@ struct NodeDirectory {
       log.warn("metadata log \(problem)", "next=\"the node waits for a controller that has these records\"")
       try stateFile.markIncomplete()
     }
-    if metadataLog.voters == nil { try stateFile.checkVoters(of: configuration.nodeID) }
+    if configuration.roles.isController, metadataLog.voters == nil {
+      try stateFile.checkVoters(of: configuration.nodeID)
+    }
+    // After the check, because this replaces the stored voters with the configured ones.
+    try stateFile.renew()
     // A broker alone stores neither epochs nor records durably. If it becomes a controller, it must not rely on them.
     if !configuration.roles.isController, try stateFile.read()?.isIncomplete != true { try stateFile.markIncomplete() }
     voters = configuration.voters.isEmpty ? metadataLog.formattedVoters : configuration.voters
