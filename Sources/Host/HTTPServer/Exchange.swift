@@ -27,6 +27,7 @@ final class Exchange {
   /// Nil if it is not valid UTF-8.
   private let target: String?
   private(set) var phase = Phase.opened
+  private(set) var isHTTP10 = false
   private var answer: Answer?
   private var handler: HTTPServer.Handler?
   private var request: HTTPRequest?
@@ -56,7 +57,8 @@ final class Exchange {
     case .opened:
       phase = .receiving
       visit.headArrived()
-      return judgeHead(method, isHTTP10: isHTTP10)
+      self.isHTTP10 = isHTTP10
+      return judgeHead(method)
     case .receiving where piece.isEmpty:
       if let bodyRefusal { answer = .response(bodyRefusal) }
       return answer == nil ? handle() : give()
@@ -66,7 +68,7 @@ final class Exchange {
     }
   }
 
-  private func judgeHead(_ method: String, isHTTP10: Bool) -> MHD_Result {
+  private func judgeHead(_ method: String) -> MHD_Result {
     do throws(RequestHead.Malformed) {
       guard let target = target.flatMap({ server.targets.find($0) }) else {
         throw RequestHead.Malformed(reason: "the target cannot be decoded")

@@ -48,7 +48,10 @@ public final class HTTPResponder: @unchecked Sendable {
 
   /// Sends status 200 and these headers now, and then spaces until `respond` supplies the body. If that response is an
   /// error, the transfer is aborted. Call it only on the loop's thread, before `respond`.
+  ///
+  /// It does nothing for HTTP/1.0, where an aborted transfer of unknown length looks complete.
   package func startPadding(headers: [(name: String, value: String)], disconnected: @escaping () -> Void) {
+    if exchange.isHTTP10, exchange.phase != .gone { return }
     let padded = PaddedResponse(exchange, headers: headers, disconnected: disconnected)
     if exchange.take(.stream(padded)) { exchange.server.opened(padded) } else { disconnected() }
   }
