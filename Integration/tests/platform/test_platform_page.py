@@ -101,6 +101,18 @@ def test_a_post_shows_and_others_react(browser, gateway, address):
         expect(words(page)).to_have_text(["Rain over Lisbon #rain"])
 
 
+def test_a_failed_search_does_not_keep_the_former_results(browser, gateway, address):
+    written = gateway.post(post(704, "quinces"), post(704, "medlars"))
+    gateway.get(f"/v1/search?after={written[-1]['at']}")
+    with browser.page(f"{address}#/search?q=quinces", problems_allowed=True) as page:
+        expect(words(page)).to_have_text(["quinces"])
+        page.route(re.compile("v1/search.*medlars"), lambda route: route.abort(), times=1)
+        page.fill("#query", "medlars")
+        expect(words(page).filter(has_text="quinces")).to_have_count(0)
+        page.evaluate("document.dispatchEvent(new Event('visibilitychange'))")
+        expect(words(page)).to_have_text(["medlars"])
+
+
 def test_a_second_click_undoes_the_first(browser, gateway, address):
     made = gateway.post(post(711, "Something to like"))
     gateway.get(f"/v1/posts/{made['post_id']}?after={made['at']}")

@@ -65,7 +65,14 @@ export function paged({ path, parameters = {}, items, key, list, draw, empty, ol
 
   /** Follows the cursor until so many items are shown, or the user has left. A page may be empty without being the last. */
   async function fill(wanted = PAGE) {
-    while (next && shown.length < wanted && list.isConnected) await loadOlder();
+    try {
+      while (next && shown.length < wanted && list.isConnected) {
+        loading.hidden = false;
+        await loadOlder();
+      }
+    } finally {
+      loading.hidden = true;
+    }
   }
 
   /** Reads from the start until the last item that is shown, unless too many new ones stand before it. */

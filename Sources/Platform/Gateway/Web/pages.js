@@ -45,7 +45,13 @@ export function search(_, parameters) {
   async function look() {
     const mine = ++asked;
     const next = posts("search", { q: field.value.trim(), as: me() }, "No post has all of these words.");
-    await next.refresh();
+    await next.refresh().catch((problem) => {
+      if (mine !== asked) return;
+      // The former words' results must not pass for these. The next refresh searches again.
+      results = undefined;
+      found.replaceChildren();
+      throw problem;
+    });
     // Ignore the answer if the user has typed more meanwhile.
     if (mine !== asked) return;
     results = next;
