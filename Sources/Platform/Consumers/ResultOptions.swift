@@ -22,9 +22,9 @@ public enum ResultOptions {
     help: "The prefix of the topics' names, such as v2. (default: $\(TopicPrefix.variable))")
   public static let partialLog = Option.flag(
     "partial-log", help: "Build new views even from a truncated or compacted log; they will lack old events")
-  /// The minimum exceeds the three days for which the webhook retries a notification.
+  /// An event may arrive seven days late, and the webhook then retries its notification for three days.
   package static let notificationRetention = Option.integer(
-    "notification-retention", "DAYS", in: 4...36_500, default: 36_500, showsDefault: false,
+    "notification-retention", "DAYS", in: 10...36_500, default: 36_500, showsDefault: false,
     help: "Delete notifications that are older than this many days (default: keep them forever)")
 
   public static let options = [database.spec, prefix.spec]
