@@ -6,6 +6,7 @@ import http.client
 import json
 import os
 import signal
+import socket
 import sqlite3
 import time
 
@@ -17,7 +18,7 @@ from support.api import API
 from support.paths import PLATFORM
 from support.platform import society
 from support.platform.gateway import new_id
-from support.platform.platform_processes import Gateway
+from support.platform.platform_processes import Consumer, Gateway
 from support.ports import free_port
 from support.services.postgres import Machine, Postgres, address
 from support.waiting import until
@@ -115,11 +116,11 @@ def test_notifications_expire_only_with_a_retention(site):
     assert inbox()[0] == ["follow"]
 
 
-def test_a_retention_must_outlast_the_retries_of_the_webhook(tmp_path):
-    options = ["--notification-retention", 3, "-b", f"127.0.0.1:{free_port()}", "--data-dir", tmp_path]
+def test_a_retention_must_outlast_late_events_and_the_retries_of_the_webhook(tmp_path):
+    options = ["--notification-retention", 9, "-b", f"127.0.0.1:{free_port()}", "--data-dir", tmp_path]
     ended = commands.run(PLATFORM, "consumer", "notifications", *options)
     assert ended.code == 2
-    assert "--notification-retention must be between 4 and" in ended.error
+    assert "--notification-retention must be between 10 and" in ended.error
 
 
 @pytest.mark.long
@@ -157,8 +158,7 @@ def test_concurrent_exports_have_each_event_once_and_in_order(small_cluster, gat
     def export(user):
         answer = API(gateway.port).ask("GET", f"/v1/users/{user}/export", None, 120)
         assert answer.status == 200, answer.body
-        head, *lines = map(json.loads, answer.body.splitlines())
-        assert head["complete"]
+        lines = map(json.loads, answer.body.splitlines())
         return [line["id"] for line in lines if "type" in line]
 
     with concurrent.futures.ThreadPoolExecutor(30) as pool:
@@ -173,6 +173,19 @@ def test_an_export_has_a_repeated_event_once(small_cluster, gateway):
     assert [line for line in lines if "type" in line] == [first, second]
 
 
+def test_an_export_is_complete_only_with_current_lists(small_cluster, gateway, request):
+    gateway.post(event("follow", 8, target_id=7))
+
+    def export():
+        head, *lines = map(json.loads, API(gateway.port).ask("GET", "/v1/users/7/export", None, 120).body.splitlines())
+        return head["complete"], [user for line in lines for user in line.get("followers", [])]
+
+    assert export() == (False, [])
+    for group in ("timeline", "notifications"):
+        request.addfinalizer(Consumer(group, small_cluster, small_cluster.directory).kill)
+    until(lambda: export() == (True, [8]), 120, "the export is complete")
+
+
 @pytest.mark.long
 @pytest.mark.parametrize("recovers", [True, False])
 def test_a_slow_export_responds_before_it_is_ready(start_cluster, request, recovers):
@@ -185,6 +198,10 @@ def test_a_slow_export_responds_before_it_is_ready(start_cluster, request, recov
     with contextlib.closing(http.client.HTTPConnection("127.0.0.1", gateway.port, timeout=120)) as connection:
         broker = cluster.freeze(leader)
         try:
+            # By default, nginx speaks HTTP/1.0, where an aborted transfer looks complete.
+            proxy = socket.create_connection(("127.0.0.1", gateway.port), timeout=120)
+            request.addfinalizer(proxy.close)
+            proxy.sendall(b"GET /v1/users/8/export HTTP/1.0\r\n\r\n")
             connection.request("GET", "/v1/users/7/export")
             response = connection.getresponse()
             assert (response.status, response.headers["Content-Type"]) == (200, "application/x-ndjson")
@@ -193,6 +210,7 @@ def test_a_slow_export_responds_before_it_is_ready(start_cluster, request, recov
                 with pytest.raises(http.client.IncompleteRead) as aborted:
                     response.read()
                 assert "error" in json.loads(aborted.value.partial)
+                assert b" 503 " in proxy.recv(100)
                 return
         finally:
             os.kill(broker, signal.SIGCONT)

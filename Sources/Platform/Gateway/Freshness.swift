@@ -21,6 +21,8 @@ struct Freshness {
     var storedAt = Int64.min
     /// Offsets without records, before which results stand still.
     var blanks: [Range<Int64>] = []
+    /// The gateway's own acknowledged records that its reader has not reached. They reveal that the reader lags.
+    var unread: (oldest: Mark, newest: Mark)?
 
     /// The offset of the first record that results lack, or the end.
     func firstMissing(_ next: Int64) -> Int64 { blanks.last { $0.contains(next) }?.upperBound ?? next }
@@ -35,8 +37,20 @@ struct Freshness {
       end = newEnd
     }
 
-    mutating func saw(_ offset: Int64, at time: Int64) {
+    mutating func stored(_ mark: Mark) {
+      grow(to: mark.offset + 1)
+      storedAt = mark.time
+      unread = mark.offset < end ? nil : (unread?.oldest ?? mark, mark)
+    }
+
+    mutating func advance(past offset: Int64) {
       end = offset + 1
+      guard let (oldest, newest) = unread, min(oldest.offset, newest.offset) < end else { return }
+      unread = newest.offset < end ? nil : (newest, newest)
+    }
+
+    mutating func saw(_ offset: Int64, at time: Int64) {
+      advance(past: offset)
       guard time - (marks.last?.time ?? -interval) >= interval else { return }
       if marks.count == maximumMarks { marks.removeFirst(maximumMarks / 2) }
       marks.append(Mark(offset: offset, time: time))
@@ -54,10 +68,11 @@ struct Freshness {
 
   mutating func began(_ partition: PartitionName, at offset: Int64) {
     logs[partition, default: Log(end: offset)].end = offset
+    logs[partition]?.unread = nil
   }
 
   /// A record that was in the log before the gateway began to read. Nobody knows when it arrived.
-  mutating func found(_ partition: PartitionName, _ offset: Int64) { logs[partition]?.end = offset + 1 }
+  mutating func found(_ partition: PartitionName, _ offset: Int64) { logs[partition]?.advance(past: offset) }
 
   mutating func saw(_ partition: PartitionName, _ offset: Int64, at time: Int64) {
     logs[partition]?.saw(offset, at: time)
@@ -74,10 +89,15 @@ struct Freshness {
     return isTruncated
   }
 
-  /// A record that the gateway has written, of which the next question would only tell later.
+  /// A record that the gateway has written, before its reader or the next question reports it.
   mutating func stored(_ partition: PartitionName, _ offset: Int64, at time: Int64) {
-    logs[partition]?.grow(to: offset + 1)
-    logs[partition]?.storedAt = time
+    logs[partition]?.stored(Mark(offset: offset, time: time))
+  }
+
+  /// How long the reader has lacked one of the gateway's own records in `user-actions`, in milliseconds.
+  func readerLag(now: Int64) -> Int64 {
+    let times: [Int64] = logs.compactMap { $0.key.topic == .userActions ? $0.value.unread?.oldest.time : nil }
+    return now - (times.min() ?? now)
   }
 
   mutating func learn(blank: Range<Int64>, of partition: PartitionName) {
@@ -113,7 +133,7 @@ struct Freshness {
   }
 
   /// How long ago the oldest event that is missing in a sink's results reached the log. 0 if none is missing. Nil if
-  /// this is unknown, because the log was not read yet or there are no results.
+  /// this is unknown, because the log cannot be read or there are no results.
   ///
   /// - Parameters:
   ///   - now: the time by the clock of `saw`.
@@ -128,12 +148,19 @@ struct Freshness {
         let partition = PartitionName(topic, number)
         guard let log = logs[partition], now - (log.askedAt ?? now) < Self.longestSilence else { return nil }
         guard let results = progress[partition] else {
-          if log.end > 0 { return nil }
+          if log.end > 0 || log.unread != nil { return nil }
           continue
         }
         let missing = log.firstMissing(results.next)
-        guard missing < log.end else { continue }
-        oldest = max(oldest, log.arrival(of: missing).map { now - $0 } ?? wall - results.time)
+        // 0 promises that nothing is missing, so an event of this millisecond counts as 1.
+        if missing < log.end {
+          let age: Int64 = log.arrival(of: missing).map { now - $0 } ?? wall - results.time
+          oldest = max(oldest, age, 1)
+        } else if let unread = log.unread {
+          let age: Int64 = now - unread.oldest.time
+          guard age < Self.longestSilence else { return nil }
+          if missing <= unread.newest.offset { oldest = max(oldest, age, 1) }
+        }
       }
     }
     return oldest

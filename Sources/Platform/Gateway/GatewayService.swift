@@ -47,7 +47,11 @@ final class GatewayService: @unchecked Sendable {
   private var early: [(HTTPRequest, HTTPResponder)] = []
   /// The reason why there is no intake yet.
   private var trouble = "the gateway is searching for the cluster"
+  /// Since when the gateway cannot read its own writes from the log, in Unix milliseconds.
+  private var stalledSince: Int64?
 
+  private static let stallMessage =
+    "the gateway cannot read its own writes to user-actions; check its ACLs and quotas, and look for open transactions"
   private static let maximumEarly = 500
 
   init(
@@ -77,6 +81,7 @@ final class GatewayService: @unchecked Sendable {
       intake?.releaseHeld()
       streams?.forgetErased(below: deletions.erasedBelow)
       streams?.tick()
+      checkReader()
     }
     probe.afterReading = { [unowned self] in
       if writeTrouble == nil { timekeeper?.tick(reviewing: intake?.handleRaces.tick() ?? []) }
@@ -100,7 +105,7 @@ final class GatewayService: @unchecked Sendable {
       answers.counts = counts
       notifier?.start(counts)
       probe.cluster = (producer, counts)
-      copies = UserCopies(loop, servers: bootstrapServers, counts, reader)
+      copies = UserCopies(loop, servers: bootstrapServers, counts, reader) { [answers] in answers.freshness }
       timekeeper = Timekeeper(loop, reader, producer, counts)
       let evidence = EvidenceCollector(loop, reader, counts) { [answers] partition, progress, time in
         answers.freshness.isComplete(partition, next: progress?.next ?? 0, at: time)
@@ -111,6 +116,9 @@ final class GatewayService: @unchecked Sendable {
       intake = Intake(loop, producer, counts, facts, usedIDs, evidence: evidence)
       intake?.textLimits = textLimits
       intake?.textCheck = textCheck
+      intake?.onStored = { [answers] partition, offset in
+        answers.freshness.stored(partition, offset, at: MonotonicClock.nanoseconds / 1_000_000)
+      }
       intake?.onBookmark = { [answers] partition, offset in answers.lastBookmarks[partition] = offset }
       failoverWatch = Task.detached { [failoverFloor, servers = bootstrapServers] in
         var search = FloorSearch(servers: servers, counts: counts)
@@ -184,9 +192,22 @@ final class GatewayService: @unchecked Sendable {
   private func doWithoutLog() {
     usedIDs.rivals = RivalWatch(loop, SocialReader(reader.place))
     usedIDs.rivals?.released = { [unowned self] report, isUsed in intake?.conclude([report], hasUsedID: isUsed) }
-    intake?.onStored = { [answers] partition, offset in
-      answers.freshness.stored(partition, offset, at: MonotonicClock.nanoseconds / 1_000_000)
-    }
+  }
+
+  private func checkReader() {
+    let lag = answers.freshness.readerLag(now: MonotonicClock.nanoseconds / 1_000_000)
+    let isStalled = lag >= Int64(ProbeCore.staleAfter) * 1000
+    if isStalled, stalledSince == nil { say("streams are stalled: \(Self.stallMessage)") }
+    stalledSince = isStalled ? WallClock.milliseconds - lag : nil
+  }
+
+  /// The sender knows only of the events that it could read.
+  private var webhookReport: NotifierReport? {
+    guard var report = notifier?.report.withLock({ $0 }) else { return nil }
+    guard let stalledSince else { return report }
+    report.waitingSince = min(report.waitingSince ?? stalledSince, stalledSince)
+    report.failure = Self.stallMessage
+    return report
   }
 
   private func replaceProducer() {
@@ -305,7 +326,7 @@ final class GatewayService: @unchecked Sendable {
     json.member("starting", intake == nil && probe.core.isStarting)
     json.member("standby", probe.core.isStandby)
     probe.report(to: &json)
-    if let notifier { json.member("webhook", notifier.report.withLock { $0 }.json(now: WallClock.milliseconds)) }
+    if let webhookReport { json.member("webhook", webhookReport.json(now: WallClock.milliseconds)) }
     json.member("erasure", deletions.finding.map { ["oldest_deletion": $0.oldest.json, "in_use": $0.isInUse.json] as JSON })
     json.close("}")
     responder.respond(.json(json.bytes, status: writeTrouble == nil ? 200 : 503))
@@ -356,7 +377,7 @@ final class GatewayService: @unchecked Sendable {
     metrics.failures = answers.failures
     metrics.replicaReads = answers.replicaOutcomes
     metrics.progress = progress
-    metrics.webhook = notifier.map { notifier in (notifier.report.withLock { $0 }, WallClock.milliseconds) }
+    metrics.webhook = webhookReport.map { ($0, WallClock.milliseconds) }
     metrics.erasure = deletions.finding.map { finding in
       (finding.oldest.map { max(0, WallClock.milliseconds - $0) } ?? 0, finding.isInUse)
     }

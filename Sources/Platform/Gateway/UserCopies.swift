@@ -14,8 +14,16 @@ import Social
 ///
 /// All exports share one scan of the log. A slow one starts its response early, so that the connection is never idle.
 final class UserCopies: @unchecked Sendable {
+  /// A snapshot for another thread.
+  private struct LogState: Sendable {
+    var freshness: Freshness
+    var time: Int64
+  }
+
   private let loop: EventLoop
   private let reader: SocialReader
+  private let counts: PartitionCounts
+  private let freshness: () -> Freshness
   private let scanner: ExportScanner
   private var exports: [UserID: (responder: HTTPResponder, timer: any Timer)] = [:]
   /// Exports whose scan has ended, and that wait for a thread to add the results.
@@ -31,9 +39,14 @@ final class UserCopies: @unchecked Sendable {
     ("Content-Type", "application/x-ndjson"), ("Content-Disposition", "attachment; filename=\"export.jsonl\""),
   ]
 
-  init(_ loop: EventLoop, servers: String, _ counts: PartitionCounts, _ reader: SocialReader) {
+  init(
+    _ loop: EventLoop, servers: String, _ counts: PartitionCounts, _ reader: SocialReader,
+    freshness: @escaping () -> Freshness
+  ) {
     self.loop = loop
     self.reader = reader
+    self.counts = counts
+    self.freshness = freshness
     scanner = ExportScanner(servers: servers, counts: counts, maximumBytes: Self.maximumBytes)
   }
 
@@ -66,8 +79,9 @@ final class UserCopies: @unchecked Sendable {
     guard busyThreads < Self.maximumThreads, !scanned.isEmpty else { return }
     let (user, records) = scanned.removeFirst()
     busyThreads += 1
+    let log = LogState(freshness: freshness(), time: MonotonicClock.nanoseconds / 1_000_000)
     WorkerThread.start(givesWay: true) { [self] in
-      let response = response(for: user, records)
+      let response = response(for: user, records, log)
       loop.submit { [self] in
         let export = exports.removeValue(forKey: user)
         export?.timer.close()
@@ -79,10 +93,15 @@ final class UserCopies: @unchecked Sendable {
   }
 
   /// Blocks.
-  private func response(for user: UserID, _ records: Result<UserRecords, any Error>) -> HTTPResponse {
+  private func response(for user: UserID, _ records: Result<UserRecords, any Error>, _ log: LogState) -> HTTPResponse {
     do {
       let found = try records.get()
-      let head: JSON = ["export_of": user.json, "time": WallClock.milliseconds.json, "complete": found.isComplete.json]
+      let lag = try resultLag(behind: log)
+      let isCurrent: Bool = lag.map { $0 < Int64(ProbeCore.staleAfter) * 1000 } ?? false
+      let head: JSON = [
+        "export_of": user.json, "time": WallClock.milliseconds.json, "complete": (found.isComplete && isCurrent).json,
+        "behind_ms": lag.json,
+      ]
       var body = Array(head.text().utf8) + [10]
       for value in try found.values() { body += Self.line(value) }
       body += try answers(about: user, withPosts: !found.isComplete)
@@ -94,6 +113,18 @@ final class UserCopies: @unchecked Sendable {
     } catch {
       return Refusal.notReady("the export cannot be made now: \(error)").response
     }
+  }
+
+  /// The `behind_ms` of the results that hold the user's lists. Nil if it is unknown. Blocks.
+  private func resultLag(behind log: LogState) throws(DatabaseError) -> Int64? {
+    var longest: Int64 = 0
+    for sink in [Sink.timeline, .notifications] {
+      let progress = try reader.progress(of: sink)
+      let lag = log.freshness.behind(sink, counts, progress, now: log.time, wall: WallClock.milliseconds)
+      guard let lag else { return nil }
+      longest = max(longest, lag)
+    }
+    return longest
   }
 
   /// Valid JSON has line breaks only between its parts.

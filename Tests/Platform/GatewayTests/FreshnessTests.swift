@@ -47,6 +47,24 @@ private func results(_ next: Int64, time: Int64 = 0) -> SocialReader.Progress {
     #expect(behind(freshness, [first: results(102), second: results(101)], now: 3_602_000) == 0)
   }
 
+  @Test func anAcknowledgedWriteIsMissingBeforeTheReaderHasIt() {
+    var freshness = Freshness()
+    for partition in [first, second] { freshness.began(partition, at: 100) }
+    let old = [first: results(100), second: results(100)]
+    let new = [first: results(102), second: results(100)]
+    freshness.stored(first, 100, at: 1000)
+    #expect(behind(freshness, old, now: 1000) == 1)
+    freshness.stored(first, 101, at: 1200)
+    #expect(behind(freshness, old, now: 1500) == 500)
+    #expect(behind(freshness, new, now: 1500) == 0)
+    #expect(behind(freshness, new, now: 3000) == nil, "a stalled reader misses the writes of other gateways")
+    freshness.saw(first, 100, at: 4000)
+    #expect(freshness.readerLag(now: 4000) == 2800)
+    freshness.saw(first, 101, at: 4000)
+    #expect(freshness.readerLag(now: 9000) == 0)
+    #expect(behind(freshness, new, now: 9000) == 0)
+  }
+
   /// A log can end with offsets that have no records, such as transaction markers.
   @Test func onlyRecordsAreMissing() {
     #expect(LogTail.unread(0..<102, [100, 101, 102]) == 100)

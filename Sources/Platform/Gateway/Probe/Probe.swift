@@ -68,7 +68,10 @@ final class Probe {
   func take(_ reports: [DeliveryReport]) {
     guard let report = reports.first(where: { $0.number == Self.number }) else { return }
     let partition = PartitionName(.userActions, report.partition)
-    guard report.error != 0 else { return core.stored(at: LogPlace(partition, offset: report.offset)) }
+    guard report.error != 0 else {
+      answers.freshness.stored(partition, report.offset, at: MonotonicClock.nanoseconds / 1_000_000)
+      return core.stored(at: LogPlace(partition, offset: report.offset))
+    }
     core.failed(
       "the brokers did not store a probe (\(ClientError.name(of: report.error)))",
       isStandby: report.error == ErrorCode.policyViolation.rawValue)
