@@ -113,6 +113,23 @@ def test_a_failed_search_does_not_keep_the_former_results(browser, gateway, addr
         expect(words(page)).to_have_text(["medlars"])
 
 
+def test_a_search_follows_twenty_cursors_for_each_click(browser, address):
+    cursors = set()
+
+    def answer_with_an_empty_page(route):
+        cursor = int(route.request.url.partition("before=")[2] or 0)
+        cursors.add(cursor)
+        route.fulfill(json={"behind_ms": 0, "posts": [], "next": str(cursor + 1) if cursor < 30 else None})
+
+    with browser.page(f"{address}#/search") as page:
+        page.route(re.compile("v1/search.*typo"), answer_with_an_empty_page)
+        page.fill("#query", "typo")
+        expect(page.locator("body")).to_contain_text("0 posts or more")
+        assert max(cursors) == 20
+        page.get_by_role("button", name="Older posts").click()
+        expect(page.get_by_text("No post has all of these words.")).to_be_visible()
+
+
 def test_a_second_click_undoes_the_first(browser, gateway, address):
     made = gateway.post(post(711, "Something to like"))
     gateway.get(f"/v1/posts/{made['post_id']}?after={made['at']}")

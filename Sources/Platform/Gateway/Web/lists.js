@@ -4,6 +4,8 @@ import { ask, query } from "./api.js";
 import { count, make, say } from "./dom.js";
 
 const PAGE = 50;
+/** For one search or click. Otherwise a typo would read all history. */
+const MOST_REQUESTS = 20;
 
 /** A line that says how old the results are. Hidden while they are up to date. Screen readers read it once. */
 function old() {
@@ -66,7 +68,7 @@ export function paged({ path, parameters = {}, items, key, list, draw, empty, ol
   /** Follows the cursor until so many items are shown, or the user has left. A page may be empty without being the last. */
   async function fill(wanted = PAGE) {
     try {
-      while (next && shown.length < wanted && list.isConnected) {
+      for (let left = MOST_REQUESTS; left && next && shown.length < wanted && list.isConnected; left--) {
         loading.hidden = false;
         await loadOlder();
       }
@@ -133,5 +135,5 @@ export function paged({ path, parameters = {}, items, key, list, draw, empty, ol
     redraw();
   }
 
-  return { elements: [behind, news, list, loading, nothing, more], refresh: (/** @type {string} */ after) => (isRanked && shown.length ? renew(after) : load(after)), fill, count: () => shown.length };
+  return { elements: [behind, news, list, loading, nothing, more], refresh: (/** @type {string} */ after) => (isRanked && shown.length ? renew(after) : load(after)), fill, count: () => shown.length, hasMore: () => Boolean(next) };
 }

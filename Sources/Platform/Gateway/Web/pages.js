@@ -57,7 +57,7 @@ export function search(_, parameters) {
     results = next;
     found.replaceChildren(...next.elements);
     await next.fill();
-    if (mine === asked && field.value) say(`${count(next.count(), "post")}${next.count() < 50 ? "" : " or more"}`);
+    if (mine === asked && field.value) say(`${count(next.count(), "post")}${next.hasMore() ? " or more" : ""}`);
   }
   let pause;
   field.addEventListener("input", () => {
