@@ -37,7 +37,7 @@ pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 NAMES = (f"name-{number}" for number in itertools.count())
 SCRAM = "org.apache.kafka.common.security.scram.ScramLoginModule required"
 # All clients have one address, so after a few failures their refusals come too late.
-DELAYED = "brokers delay their refusal"
+DELAYED = "brokers delay their rejection"
 CONTROLLER, BROKER, STANDBY = 1, 2, 3
 # Each broker starts only once. Clients reach it through the relay, and the test itself through the listener OPEN.
 SETTINGS = """\
