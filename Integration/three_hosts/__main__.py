@@ -7,7 +7,6 @@ lost. In the end every acknowledged event must be in the results once, and every
 
 import argparse
 import collections
-import contextlib
 import http.client
 import shutil
 import sys
@@ -35,25 +34,26 @@ READS = [
 
 
 class Reader(threading.Thread):
-    """Reads all the time. It notes when it last had to wait or got an error."""
+    """Reads all the time. It notes when it had to wait or got an error, and why."""
 
     def __init__(self) -> None:
         super().__init__(daemon=True)
-        self.troubled = 0.0
+        self.failures: list[tuple[float, str]] = []
 
     def run(self) -> None:
         while True:
             for path in READS:
-                if read(path) is None:
-                    self.troubled = time.monotonic()
+                if failure := read_failure(path):
+                    self.failures.append((time.monotonic(), f"{path}: {failure}"))
                 time.sleep(0.05)
 
 
-def read(path: str) -> dict[str, object] | None:
-    with contextlib.suppress(OSError, ValueError, http.client.HTTPException):
+def read_failure(path: str) -> str | None:
+    try:
         status, _, answer = GatewayClient(PORT).ask("GET", path, limit=1)
-        return answer if status == 200 else None
-    return None
+    except (OSError, ValueError, http.client.HTTPException) as error:
+        return repr(error)
+    return None if status == 200 else f"{status} {answer}"
 
 
 def wait_for_results(hosts: Hosts, host: int, writer: Person) -> None:
@@ -84,7 +84,11 @@ def break_host(hosts: Hosts, host: int, verb: str, reader: Reader, writer: Perso
         until(lambda: "primary" in map(hosts.role, others), 90, "Patroni promotes a standby", every=0.1)
         promoted = time.monotonic()
     wait_for_results(hosts, others[0], writer)
-    reads, results = max(0.0, reader.troubled - broken), time.monotonic() - promoted
+    failures = [(at - broken, reason) for at, reason in reader.failures if at > broken]
+    reads, results = failures[-1][0] if failures else 0.0, time.monotonic() - promoted
+    if reads > READ_LIMIT:
+        for seconds, reason in failures[-10:]:
+            print(f"  after {seconds:.1f} s, {reason}", file=sys.stderr)
     if verb == "kill":
         hosts.revive(host)
     else:
@@ -95,16 +99,19 @@ def break_host(hosts: Hosts, host: int, verb: str, reader: Reader, writer: Perso
     return reads, results, f"reads {reads:.1f} s, results {results:.1f} s{promotion}"
 
 
-def run(hosts: Hosts, rounds: list[tuple[str, int]]) -> int:
+def run(hosts: Hosts, rounds: int) -> int:
     hosts.start()
     reader, writer, people = Reader(), Person(PORT, 0), [Person(PORT, number, pause=0.05) for number in (1, 2)]
     wait_for_results(hosts, 1, writer)
     # The first fault must meet a platform that serves. Its very first results may not be on the standbys yet.
-    until(lambda: None not in map(read, READS), 30, "reads pass the load balancer", every=0.1)
+    until(lambda: not any(map(read_failure, READS)), 30, "reads pass the load balancer", every=0.1)
     for thread in (reader, *people):
         thread.start()
     rows, is_late = [], False
-    for verb, host in rounds:
+    # Even the shortest run loses the primary.
+    first = [hosts.role(host) for host in HOSTS].index("primary")
+    for number in range(rounds):
+        verb, host = ("kill", "cut off")[number % 2], HOSTS[(first + number) % 3]
         reads, results, text = break_host(hosts, host, verb, reader, writer)
         is_late |= reads > READ_LIMIT or results > RESULT_LIMIT
         rows.append((f"{verb} host {host}", text))
@@ -137,11 +144,10 @@ def main() -> int:
     parser.add_argument("--engine", choices=["embedded", "kafka"], default="embedded", help="whose brokers")
     parser.add_argument("--rounds", type=int, default=6, help="number of faults (6)")
     arguments = parser.parse_args()
-    rounds = [(("kill", "cut off")[number % 2], HOSTS[number % 3]) for number in range(arguments.rounds)]
     with Network() as network:
         hosts = Hosts(network, arguments.engine)
         try:
-            code = run(hosts, rounds)
+            code = run(hosts, arguments.rounds)
         except AssertionError as failure:
             print(f"FAIL: {failure}\nlogs: {hosts.folder}")
             return 11
@@ -149,6 +155,8 @@ def main() -> int:
             hosts.stop()
     if code == 0:
         shutil.rmtree(hosts.folder)
+    else:
+        print(f"FAIL: recovery was too slow\nlogs: {hosts.folder}")
     return code
 
 
