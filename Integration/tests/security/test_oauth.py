@@ -22,6 +22,7 @@ from support.platform.gateway import GatewayClient
 from support.services.kafka_tools import LIGHT_JVM
 from support.paths import BROKER, PLATFORM, PROGRAM
 from support.ports import free_port
+from support.services.postgres import Machine
 from support.services.store_front import Reply, front
 from support.waiting import until
 from support.security.web_tokens import Key, Provider, encoded
@@ -479,6 +480,32 @@ def test_the_platform_and_a_mirror_outlive_their_tokens(node, provider, start_cl
     read = ["consume", "copied", "-e", "--values", "-b", standby.bootstrap]
     until(lambda: run(PROGRAM, *read).text == "late\n", 60, "the record is copied")
     assert all("brief-secret" not in log.read_text() for log in standby.directory.glob("broker-*/*.log"))
+
+
+@pytest.mark.long
+def test_a_gateway_that_may_not_read_erasures_reports_them_as_unknown(provider, tmp_path):
+    with Node(tmp_path / "node", f"{provider.url}/keys").running() as node, contextlib.ExitStack() as stack:
+
+        def allow(*words):
+            ok(PROGRAM, "acls", "allow", "app", "read", *words, "-b", node.open_servers)
+
+        def erasure():
+            return machine.gateway.ask("GET", "/health/ready")[2]["erasure"]
+
+        for topic in ("user-actions*", "content-interactions*", "system-events*"):
+            allow("write", "create", "describe-configs", "--topic", topic)
+        allow("--group", "*")
+        machine = Machine(tmp_path / "app", free_port(), node.servers, "")
+        stack.callback(machine.down)
+        login = ["-b", node.servers, "--command-config", client_file(tmp_path, provider, "app")]
+        machine.ok("platform", "--detach", "--gateway-port", machine.gateway.port, *login)
+        post = machine.gateway.post({"type": "post", "user_id": 7, "text": "regretted"})["post_id"]
+        machine.gateway.post({"type": "delete", "user_id": 7, "post_id": post})
+        until(lambda: (erasure() or {}).get("oldest_deletion"), 60, "the deletion is pending")
+        machine.ok("erase", "--now", "-b", node.open_servers)
+        until(lambda: erasure() is None, 60, "the state is unknown")
+        allow("--topic", "erasures")
+        until(lambda: erasure() == {"oldest_deletion": None, "in_use": True}, 60, "the erasure is known")
 
 
 def test_plain_without_tls_must_be_allowed(tmp_path):

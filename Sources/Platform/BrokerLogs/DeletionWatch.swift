@@ -102,7 +102,7 @@ private struct Search {
     defer { reader = topic }
     var isCut = false
     if journal == Journal(), let place { isCut = try await topic.offset(of: place, at: .earliest) ?? 0 > 0 }
-    if isCut || journal != Journal() || .now >= journalIsDue { try await readJournal() }
+    if isCut || journal != Journal() || .now >= journalIsDue { try await readJournal(mayExist: isCut) }
     if cleanedBelow != journal.erasedBelow {
       let present = try await WorkerThread.run { [notes] in Journal(try notes.lastCleaning()) }
       if present.erasedBelow != cleanedBelow { hasBegun = false }
@@ -221,14 +221,17 @@ private struct Search {
   }
 
   /// A topic that does not exist, or may not be read, counts as a broker's error. So that is asked seldom.
-  private mutating func readJournal() async throws {
+  /// After a sign of an erasure, a refusal throws, because the known deletion may be erased.
+  private mutating func readJournal(mayExist: Bool) async throws {
     journalIsDue = .now + .seconds(60)
     let present: Journal
     do { present = try await WorkerThread.run { [journals] in try Journal(in: journals) } } catch BrokerError.refused(
       code: .topicAuthorizationFailed, _)
     {
+      if mayExist || journal != Journal() {
+        throw BrokerError.refused(code: .topicAuthorizationFailed, message: "erasures")
+      }
       journalIsDue = .now + .seconds(600)
-      place = nil
       return
     }
     if present.erasedBelow != journal.erasedBelow { hasBegun = false }
