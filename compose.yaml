@@ -29,6 +29,13 @@ x-health: &health
 
 x-broker: &broker
   <<: *program
+  # Only BUCKET=false gives a bucket up. If the variable is forgotten, `status` reports that the backup has stopped.
+  command:
+    - bash
+    - -c
+    - >-
+      test -n "${BUCKET:-}" || unset KAFKA_REMOTE_LOG_STORAGE_SYSTEM_ENABLE KAFKA_STREAMSOCIAL_REMOTE_URL;
+      exec start-broker
   healthcheck:
     <<: *health
     test: [CMD, health-check, '9404', /health/ready]

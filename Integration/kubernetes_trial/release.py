@@ -12,6 +12,7 @@ from support.services.postgres import PASSWORD, Postgres
 from support.security.tls import FRESH, Authority
 from support.security.tls import run as openssl
 
+CHART = ROOT / "deploy/helm/streamsocial"
 NAME, NAMESPACE, ZONE = "kafka", "social", "zone-a"
 # The address of the only machine, in the script `cluster`.
 MACHINE = "10.77.0.1"
@@ -55,13 +56,14 @@ def create_topic(name: str, *options: object) -> None:
     kubectl("exec", f"{NAME}-0", "--", "streamsocial", "topics", "create", name, *options)
 
 
-def helm(action: str, values: Mapping[str, object] | None = None) -> None:
-    """An upgrade keeps all values that it does not name. Returns when every pod is replaced and ready."""
-    words: list[object] = [action, NAME, ROOT / "deploy/helm/streamsocial", "--namespace", NAMESPACE]
+def helm(action: str, values: Mapping[str, object] | None = None, waits: bool = True) -> None:
+    """An upgrade keeps all values that it does not name. `waits`: until every pod is replaced and ready."""
+    words: list[object] = [action, NAME, CHART, "--namespace", NAMESPACE]
     words += ["--values", "-"] if action == "install" else ["--reuse-values"]
     words += [f"--set={name}={value}" for name, value in (values or {}).items()]
     run("helm", *words, "--timeout", "10m", given=json.dumps(VALUES))
-    wait_for_pods()
+    if waits:
+        wait_for_pods()
 
 
 def wait_for_pods() -> None:
@@ -82,8 +84,8 @@ def clients() -> dict[str, int]:
     return {pod["metadata"]["name"]: pod["status"]["containerStatuses"][0]["restartCount"] for pod in staying}
 
 
-def secret(key: str) -> str:
-    return kubectl("get", "secret", NAME, "--output", f'go-template={{{{index .data "{key}" | base64decode}}}}')
+def secret(key: str, name: str = NAME) -> str:
+    return kubectl("get", "secret", name, "--output", f'go-template={{{{index .data "{key}" | base64decode}}}}')
 
 
 def address(service: str) -> str:

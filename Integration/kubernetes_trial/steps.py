@@ -46,6 +46,12 @@ def wait_for_verdict() -> None:
         raise AssertionError(f"{failure}; its verdict: {verdict}") from None
 
 
+def install_and_repair() -> None:
+    helm("install", {"image.tag": "missing"}, waits=False)
+    until(lambda: len(brokers()) == 3, 300, "there are 3 pods", every=1)
+    helm("upgrade", {"image.tag": "test"})
+
+
 def update_all_pods() -> None:
     before = brokers()
     helm("upgrade", {r"brokers.settings.log\.retention\.hours": 100})
@@ -57,7 +63,7 @@ def await_file(pod: str, file: str, text: str) -> None:
 
 
 def renew_secrets(authority: Authority, database: Postgres) -> None:
-    """The brokers restart afterwards, because only new connections show which secrets a program has."""
+    """A rollback then restarts the brokers, because only new connections show which secrets a program has."""
     clients = release.clients()
     password = "renewed"
     release.issue_certificate(authority)
@@ -69,8 +75,11 @@ def renew_secrets(authority: Authority, database: Postgres) -> None:
         await_file(pod, "/etc/streamsocial/secrets/node-password", password)
     await_file(f"deployment/{NAME}-platform", "/etc/streamsocial-database/address", release.database_address(password))
     database.change_password(password)
-    kubectl("rollout", "restart", f"statefulset/{NAME}")
+    before = brokers()
+    release.run("helm", "rollback", NAME, "--namespace", release.NAMESPACE)
     release.wait_for_pods()
+    assert not set(before.values()) & set(brokers().values()), "not all pods were replaced"
+    assert release.secret("node-password") == password, "the rollback has restored a revoked password"
     wait_for_verdict()
     kubectl("exec", f"deployment/{NAME}-platform", "--", "health-check", 8081, "/health/readable")
     assert release.clients() == clients, "the dashboard or the platform has restarted"
@@ -109,7 +118,7 @@ def try_to_lose_replicas() -> None:
     expect_refusal("wide needs 4 brokers", lambda: helm("upgrade", {"brokers.replicas": 3}))
     expect_refusal("drained first", lambda: kubectl("scale", "statefulset", NAME, "--replicas", 3))
     expect_refusal("must stay 3", lambda: helm("upgrade", {"brokers.controllers": 1}))
-    expect_refusal("Larger volumes", lambda: helm("upgrade", {"brokers.storage.size": "2Gi"}))
+    expect_refusal("Expand volumes", lambda: helm("upgrade", {"brokers.storage.size": "2Gi"}))
     expect_refusal("one by one", lambda: helm("upgrade", {"tls.secretName": ""}))
     assert brokers() == before
 
@@ -124,7 +133,7 @@ def all_steps(next_authority: Authority, database: Postgres) -> list[tuple[str, 
     """Each has its name, and whether it is planned work that should not stop writes."""
     return [
         ("update all pods", True, update_all_pods),
-        ("renew the authority and passwords", True, functools.partial(renew_secrets, next_authority, database)),
+        ("rotate secrets, and roll back", True, functools.partial(renew_secrets, next_authority, database)),
         ("delete a pod with its volume", True, delete_a_pod_with_its_volume),
         ("from 3 brokers to 5", True, functools.partial(scale, 5)),
         ("from 5 to 3", True, functools.partial(scale, 3)),

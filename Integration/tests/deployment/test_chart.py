@@ -293,3 +293,31 @@ def test_the_job_understands_ciliums_errors_for_a_service_without_pods(tmp_path,
     variables = {one["name"]: one["value"] for one in job["env"]}
     variables |= {"SETTINGS": str(tmp_path), "PATH": f"{tmp_path}:{os.defpath}"}
     assert subprocess.run(["bash", CHART / "files/prepare-change"], env=variables, check=False).returncode == code
+
+
+@pytest.mark.parametrize(
+    ("before", "after", "is_refused"),
+    [
+        ({"log.retention.hours": -1}, {}, True),
+        ({"log.retention.ms": 604_800_001}, {"log.retention.bytes": -1}, True),
+        ({"log.retention.hours": "${env:HOURS}"}, {}, True),
+        ({"log.cleanup.policy": "compact"}, {}, True),
+        ({"offsets.retention.minutes": 20_000}, {}, True),
+        ({"log.retention.hours": 168}, {}, False),
+        ({"log.retention.hours": "30d"}, {}, False),
+        ({"log.retention.hours": -1}, {"log.retention.ms": 1000}, False),
+    ],
+)
+def test_a_dropped_setting_deletes_no_data(
+    tmp_path: pathlib.Path, before: dict[str, object], after: dict[str, object], is_refused: bool
+) -> None:
+    for name, text in render(in_json={"brokers.settings": before})["ConfigMap", "kafka"]["data"].items():
+        (tmp_path / name).write_text(text)
+    for name in ("streamsocial", "timeout"):
+        (tmp_path / name).write_text("#!/bin/sh\necho 'HTTP/1.0 200 OK'\n")
+        (tmp_path / name).chmod(0o755)
+    [job] = pods(render(in_json={"brokers.settings": after}))["Job", "kafka-prepare"]["spec"]["containers"]
+    variables = {one["name"]: one["value"] for one in job["env"]}
+    variables |= {"SETTINGS": str(tmp_path), "PATH": f"{tmp_path}:{os.defpath}"}
+    ended = subprocess.run(["bash", CHART / "files/prepare-change"], env=variables, capture_output=True, check=False)
+    assert bool(ended.returncode) == (b"would delete data" in ended.stderr) == is_refused, ended.stderr

@@ -77,9 +77,9 @@ def api(tmp_path, monkeypatch):
         server.shutdown()
 
 
-def render(api):
+def render(api, *options):
     words = ["template", "kafka", CHART, "--namespace=social", "--kube-version=1.34.0", "--dry-run=server"]
-    text = ok(HELM, *words, "--is-upgrade", "--disable-openapi-validation", *api.options).text
+    text = ok(HELM, *words, "--is-upgrade", "--disable-openapi-validation", *api.options, *options).text
     return {(one["kind"], one["metadata"]["name"]): one for one in yaml.safe_load_all(text) if one}
 
 
@@ -91,8 +91,30 @@ def test_no_revision_has_passwords_for_a_rollback_to_restore(api):
     assert {"name": "NEW_PASSWORD_CHECKSUM", "value": ""} in job["env"]
     api.objects[f"{CORE}/secrets/kafka"] = secret
     assert ("Secret", "kafka") not in render(api)
-    del secret["data"]["token-key"]
+    secret["data"]["of-the-operator"] = secret["data"].pop("token-key")
     assert render(api)["Secret", "kafka"]["data"].items() > secret["data"].items()
+
+
+def test_another_secret_with_the_same_name_is_not_replaced(api):
+    secret = {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "kafka"}, "data": {"tls.key": "a2V5"}}
+    api.objects[f"{CORE}/secrets/kafka"] = secret
+    with pytest.raises(AssertionError, match="was not created by this chart"):
+        render(api)
+    assert ("Secret", "kafka") not in render(api, "--set=existingSecret=own")
+
+
+def test_an_upgrade_from_0_5_keeps_the_secret_and_stops_all_old_consumers(api):
+    platform = "--set=platform.enabled=true,platform.database.secretName=database"
+    first = render(api)
+    brokers = api.objects["/apis/apps/v1/namespaces/social/statefulsets/kafka"] = first["StatefulSet", "kafka"]
+    secret = api.objects[f"{CORE}/secrets/kafka"] = first["Secret", "kafka"]
+    assert "strategy" not in render(api, platform)["Deployment", "kafka-platform"]["spec"]
+    del brokers["metadata"]["annotations"]["streamsocial/chart-version"]
+    strategy = render(api, platform)["Deployment", "kafka-platform"]["spec"]["strategy"]
+    assert strategy["rollingUpdate"] == {"maxSurge": 0, "maxUnavailable": "100%"}
+    del secret["metadata"]["annotations"]
+    with pytest.raises(AssertionError, match="annotate secret kafka"):
+        render(api)
 
 
 def test_an_upgrade_replaces_pods_that_cannot_start_if_no_broker_is_ready(api, tmp_path):

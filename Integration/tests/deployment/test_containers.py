@@ -7,6 +7,7 @@ import re
 import shutil
 import subprocess
 
+import pytest
 import yaml
 
 from support.commands import ok
@@ -68,6 +69,16 @@ def test_the_failover_profile_has_three_of_each_and_stays_on_loopback():
     assert [services[f"database-{number}"]["environment"]["NAME"][-1] for number in (1, 2, 3)] == ["1", "2", "3"]
     ports = [port for service in services.values() for port in service.get("ports", ())]
     assert all((port if isinstance(port, str) else port["host_ip"]).startswith("127.0.0.1") for port in ports)
+
+
+@pytest.mark.parametrize("bucket", ["", "true", "false"])
+def test_a_forgotten_variable_does_not_give_the_bucket_up(tmp_path: pathlib.Path, bucket: str) -> None:
+    listed = run(*compose_command(), "config", directory=ROOT, env=os.environ | {"BUCKET": bucket})
+    broker = yaml.safe_load(listed.stdout)["services"]["broker-1"]
+    (tmp_path / "start-broker").symlink_to(str(shutil.which("env")))
+    variables = broker["environment"] | {"PATH": f"{tmp_path}:{os.defpath}"}
+    printed = subprocess.check_output(broker.get("command", "start-broker"), env=variables, text=True)
+    assert re.findall("KAFKA_REMOTE_LOG_STORAGE_SYSTEM_ENABLE=(.*)", printed) == bucket.split()
 
 
 def test_mounted_files_exist_and_prometheus_accepts_its_own():

@@ -60,6 +60,13 @@ def test_a_read_only_volume_is_reported(tmp_path):
     assert run_node(tmp_path, {KAFKA: "kafka"}, f"mount -o remount,bind,ro {KAFKA}") == ([ANONYMOUS], True)
 
 
+def test_no_empty_node_replaces_the_one_in_the_volume(tmp_path):
+    run_node(tmp_path, {KAFKA: "kafka"})
+    with pytest.raises(AssertionError, match=f"{KAFKA} is not writable"):
+        run_node(tmp_path, {KAFKA: "kafka"}, f"mount -o remount,bind,ro {KAFKA}")
+    assert run_node(tmp_path, {OWN: "own", KAFKA: "kafka"}) == (["kafka"], False)
+
+
 def test_a_configured_directory_comes_first(tmp_path):
     assert run_node(tmp_path, {KAFKA: "kafka"}, KAFKA_LOG_DIR=OWN) == ([ANONYMOUS], False)
     folder = "/mnt/shared/config"

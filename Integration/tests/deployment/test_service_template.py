@@ -25,6 +25,11 @@ def test_it_differs_from_the_single_service_only_in_its_paths():
     assert differences == {"execstart", "statedirectory"}
 
 
+def test_the_single_service_waits_for_the_disk_of_the_example() -> None:
+    mount = unit("streamsocial.service")["Unit"]["RequiresMountsFor"]
+    assert f"log.dirs={mount}" in (ROOT / "deploy/server.properties").read_text().splitlines()
+
+
 @pytest.mark.long
 @pytest.mark.embedded_only
 def test_it_runs_the_node_that_join_prepares_on_each_disk(start_cluster, port, tmp_path):

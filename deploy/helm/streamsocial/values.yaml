@@ -31,7 +31,7 @@ brokers:
   settings: {}
   # A new broker waits so long before it joins, until name servers and load balancers know it.
   joinDelaySeconds: 30
-  # A change needs the steps under "Larger volumes" in the guide.
+  # A change needs the steps under "Expand volumes" in the guide.
   storage:
     size: 20Gi
     # Empty: the default class.
@@ -43,7 +43,8 @@ brokers:
   onePerMachine: false
   # Lets a drain of Kubernetes' machines evict only one broker at a time, and only while all others are in sync.
   disruptionBudget: true
-  # Refuses `kubectl scale`, which would stop brokers without draining them. This policy belongs to no namespace.
+  # Refuses `kubectl scale`, which would stop brokers without draining them, and a rollback to revoked passwords in a
+  # revision of 0.5. These policies belong to no namespace.
   guardScale: true
   # For files and variables that `settings` names.
   env: []

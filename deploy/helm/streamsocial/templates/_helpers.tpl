@@ -25,6 +25,13 @@
 {{ toJson .Values.newSecrets }}
 {{- end }}
 
+{{/* Not empty if the running release was made by a chart before 0.6. */}}
+{{- define "streamsocial.upgradesOldChart" -}}
+{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "streamsocial.name" .) -}}
+{{ if not (dig "metadata" "annotations" "streamsocial/chart-version" "" .) }}true{{ end }}
+{{- end -}}
+{{- end }}
+
 {{/* Not random, because the volumes keep it, and tools such as Argo CD render the chart anew each time. */}}
 {{- define "streamsocial.clusterId" -}}
 {{- $place := printf "%s/%s" .Release.Namespace (include "streamsocial.name" .) -}}

@@ -4,6 +4,7 @@ metadata:
   {{- include "streamsocial.metadata" (list . "broker" "") | nindent 2 }}
   # For checks.yaml, at the next upgrade.
   annotations:
+    streamsocial/chart-version: {{ quote .Chart.Version }}
     streamsocial/controllers: {{ quote .Values.brokers.controllers }}
     streamsocial/cluster-id: {{ include "streamsocial.clusterId" . | quote }}
     streamsocial/protocol: {{ include "streamsocial.protocol" . }}

@@ -46,7 +46,7 @@
   {{- end }}
   {{- $storage := get $running "streamsocial/storage" }}
   {{- if and $storage (ne $storage (include "streamsocial.storage" $)) }}
-    {{- fail (printf "the StatefulSet makes volumes of %s, and Kubernetes cannot change that. Enlarge each claim data-%s-N, run `kubectl -n %s delete statefulset %s --cascade=orphan`, and upgrade again. See \"Larger volumes\" in docs/guides/kubernetes.md" $storage $name $.Release.Namespace $name) }}
+    {{- fail (printf "the StatefulSet makes volumes of %s, and Kubernetes cannot change that. Enlarge each claim data-%s-N, run `kubectl -n %s delete statefulset %s --cascade=orphan`, and upgrade again. See \"Expand volumes\" in docs/guides/kubernetes.md" $storage $name $.Release.Namespace $name) }}
   {{- end }}
   {{- $protocol := get $running "streamsocial/protocol" }}
   {{- if and $protocol .spec.replicas (ne $protocol (include "streamsocial.protocol" $)) }}

@@ -7,6 +7,11 @@ metadata:
   {{- include "streamsocial.metadata" (list . "platform" "-platform") | nindent 2 }}
 spec:
   replicas: {{ $platform.replicas }}
+  {{- if include "streamsocial.upgradesOldChart" . }}
+  # Consumers of 0.5 must not read the events of newer gateways, so all old pods stop at once. Server-side apply cannot
+  # change the type to Recreate.
+  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 100%}}
+  {{- end }}
   selector: {matchLabels: {{ $labels }}}
   template:
     metadata:

@@ -38,6 +38,7 @@ spec:
             - {name: CLUSTER_ID, value: {{ include "streamsocial.clusterId" . | quote }}}
             - {name: PROTOCOL, value: {{ include "streamsocial.protocol" . | quote }}}
             - {name: STORAGE, value: {{ include "streamsocial.storage" . | quote }}}
+            - {name: SETTING_NAMES, value: {{ .Values.brokers.settings | default dict | keys | sortAlpha | join " " | quote }}}
             - {name: SPREAD_VOTERS, value: {{ and .Values.racks.enabled .Values.racks.spreadVoters | default false | quote }}}
             - {name: NEW_PASSWORD_CHECKSUM, value: "{{ with $newPassword }}{{ sha256sum . }}{{ end }}"}
             - {name: POD_CHECKSUM, value: {{ include "streamsocial.brokerPod" . | sha256sum | quote }}}

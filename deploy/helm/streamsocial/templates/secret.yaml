@@ -1,0 +1,57 @@
+{{- if not .Values.existingSecret }}
+{{- $name := include "streamsocial.name" . }}
+{{- $secret := lookup "v1" "Secret" .Release.Namespace $name }}
+{{- $annotations := dig "metadata" "annotations" dict $secret }}
+{{- $new := include "streamsocial.newSecrets" . | fromJson }}
+
+{{- /* Helm deletes an existing object before it creates a hook, whoever owns it. */}}
+{{- if and $secret $new (ne (dig "metadata" "labels" "app.kubernetes.io/name" "" $secret) "streamsocial") }}
+  {{- fail (printf "the secret %s was not created by this chart, and lacks %s. Add these entries, or name another secret in existingSecret" $name (keys $new | sortAlpha | join ", ")) }}
+{{- end }}
+{{- /* Before 0.6, the secret was part of each revision. Replacing it with kubectl drops the annotation. */}}
+{{- if and $secret (include "streamsocial.upgradesOldChart" .) (ne (get $annotations "helm.sh/resource-policy") "keep") }}
+  {{- fail (printf "this upgrade would delete the passwords. First run: kubectl -n %s annotate secret %s helm.sh/resource-policy=keep" .Release.Namespace $name) }}
+{{- end }}
+
+{{- if $new }}
+apiVersion: v1
+kind: Secret
+metadata:
+  {{- include "streamsocial.metadata" (list . "broker" "") | nindent 2 }}
+  # A hook is no part of a revision, so neither a rollback nor `helm uninstall` touches the passwords. It is rendered
+  # only while an entry is missing, and comes after the job that refuses to replace them.
+  annotations:
+    helm.sh/hook: pre-install,pre-upgrade
+    helm.sh/hook-weight: "1"
+    helm.sh/resource-policy: keep
+{{- $data := $secret.data | default dict }}
+{{- range $key, $text := $new }}{{ $_ := set $data $key (b64enc $text) }}{{ end }}
+data: {{ toJson $data }}
+{{- end }}
+
+{{- /* A rollback to such a revision runs none of this chart's checks, so only Kubernetes can refuse it. */}}
+{{- $policy := printf "streamsocial.%s.%s.passwords" .Release.Namespace $name }}
+{{- if and .Values.brokers.guardScale (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/ValidatingAdmissionPolicy") }}
+{{- if or (include "streamsocial.upgradesOldChart" .) (lookup "admissionregistration.k8s.io/v1" "ValidatingAdmissionPolicy" "" $policy) }}
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicy
+metadata: {name: {{ $policy }}}
+spec:
+  matchConstraints:
+    namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: {{ quote .Release.Namespace }}}}
+    resourceRules:
+      - {apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [secrets], resourceNames: [{{ quote $name }}]}
+  validations:
+    - expression: "!has(request.options.fieldManager) || !request.options.fieldManager.startsWith('helm') || object.data == oldObject.data"
+      message: this revision has revoked passwords. Finish the downgrade with `helm upgrade` and the old chart
+---
+apiVersion: admissionregistration.k8s.io/v1
+kind: ValidatingAdmissionPolicyBinding
+metadata: {name: {{ $policy }}}
+spec:
+  policyName: {{ $policy }}
+  validationActions: [Deny]
+{{- end }}
+{{- end }}
+{{- end }}
