@@ -82,4 +82,8 @@ class Composition:
             state = self.inspect(container)["State"]
             return bool(state["Running"] and state["Health"]["Status"] == "healthy")
 
-        until(is_healthy, 120, f"{self.inspect(container)['Name']} is healthy", every=1)
+        try:
+            until(is_healthy, 120, f"{self.inspect(container)['Name']} is healthy", every=1)
+        except AssertionError as failure:
+            logs = run(self.engine, "exec", container, "sh", "-c", "tail .streamsocial/platform/*.log", check=False)
+            raise AssertionError(f"{failure}\n{self.inspect(container)['State']}\n{logs}") from None
