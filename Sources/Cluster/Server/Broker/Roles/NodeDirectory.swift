@@ -76,7 +76,8 @@ struct NodeDirectory {
         "next=\"it is compared with the other voters'\"")
       // Somebody may have copied the files while the broker wrote them.
       try directory.forgetBoot()
-      try stateFile.markIncomplete()
+      // A copy stays recognizable, so it is marked after its voters are checked.
+      if !isCopy { try stateFile.markIncomplete() }
     }
     let cleanEpoch = try directory.takeCleanShutdown()
     log.info("starting", "cluster=\(clusterID) directory=\"\(path)\" clean_shutdown=\(cleanEpoch != nil)")
@@ -88,9 +89,14 @@ struct NodeDirectory {
     if !files.exists(metadataPath) { try directory.createFolder(of: metadataName, topicID: .metadataTopic) }
     // The last process may have ended between a rename and the fsync of its directory.
     if cleanEpoch == nil { for folder in [metadataPath, path] { try files.syncDirectory(folder) } }
-    let newestEpoch = try stateFile.newestEpoch()
+    let newestEpoch = isCopy ? nil : try stateFile.newestEpoch()
     let metadataLog = try Self.openMetadataLog(
-      configuration, stateFile, files, wasCleanShutdown: cleanEpoch != nil, on: loop)
+      configuration, stateFile, files, wasCleanShutdown: cleanEpoch != nil, isCopy: isCopy, on: loop)
+    if configuration.roles.isController, metadataLog.voters == nil {
+      try stateFile.checkVoters(of: configuration.nodeID)
+    }
+    // After the check, because every write replaces the stored voters with the configured ones.
+    if isCopy { try stateFile.markIncomplete() } else { try stateFile.renew() }
     if let damage = metadataLog.damage {
       log.warn("metadata log was damaged, and is copied again from the quorum's leader", "reason=\"\(damage)\"")
     }
@@ -100,11 +106,6 @@ struct NodeDirectory {
       log.warn("metadata log \(problem)", "next=\"the node waits for a controller that has these records\"")
       try stateFile.markIncomplete()
     }
-    if configuration.roles.isController, metadataLog.voters == nil {
-      try stateFile.checkVoters(of: configuration.nodeID)
-    }
-    // After the check, because this replaces the stored voters with the configured ones.
-    try stateFile.renew()
     // A broker alone stores neither epochs nor records durably. If it becomes a controller, it must not rely on them.
     if !configuration.roles.isController, try stateFile.read()?.isIncomplete != true { try stateFile.markIncomplete() }
     voters = configuration.voters.isEmpty ? metadataLog.formattedVoters : configuration.voters
@@ -122,7 +123,7 @@ struct NodeDirectory {
   /// Corrupt metadata is dropped and fetched from the other voters. A sole voter has none, so it refuses to start.
   private static func openMetadataLog(
     _ configuration: BrokerConfiguration, _ stateFile: QuorumStateFile, _ files: any FileSystem, wasCleanShutdown: Bool,
-    on loop: any Loop
+    isCopy: Bool, on loop: any Loop
   ) throws -> MetadataLog {
     let path = "\(configuration.logDirectory)/\(QuorumWire.topic)-0"
     // Without the fsynced offset, corruption cannot be told from the torn write of a crash.
@@ -131,7 +132,7 @@ struct NodeDirectory {
     do {
       return try MetadataLog(
         directory: path, files: files, wasCleanShutdown: wasCleanShutdown, wallClock: { loop.wallClock },
-        newestEpoch: stateFile.newestEpoch(),
+        newestEpoch: isCopy ? nil : stateFile.newestEpoch(),
         beforeLoss: { () throws(FileError) in
           if refusesLoss { throw refusal }
           try stateFile.markIncomplete()
