@@ -154,7 +154,10 @@ struct Freshness {
         let missing = log.firstMissing(results.next)
         // 0 promises that nothing is missing, so an event of this millisecond counts as 1.
         if missing < log.end {
-          let age: Int64 = log.arrival(of: missing).map { now - $0 } ?? wall - results.time
+          let arrival: Int64? = log.arrival(of: missing)
+          // Results without a record have no timestamp.
+          if arrival == nil, results.time == 0 { return nil }
+          let age: Int64 = arrival.map { now - $0 } ?? wall - results.time
           oldest = max(oldest, age, 1)
         } else if let unread = log.unread {
           let age: Int64 = now - unread.oldest.time

@@ -84,6 +84,7 @@ private func results(_ next: Int64, time: Int64 = 0) -> SocialReader.Progress {
     for partition in [first, second] { freshness.began(partition, at: 100) }
     let progress = [first: results(50, time: 999_000), second: results(100)]
     #expect(behind(freshness, progress, now: 500) == 1500)
+    #expect(behind(freshness, [first: results(0), second: results(100)], now: 500) == nil)
     // The memory is limited however much is written, and newer marks still work.
     for offset in 100..<Int64(5000) { freshness.saw(second, offset, at: offset * 20) }
     let late = [first: results(100), second: results(4990)]
