@@ -89,6 +89,30 @@ def test_a_killed_worker_loses_nothing_and_no_answer_hides_it(machines):
     citus.verify()
 
 
+@pytest.mark.skipif(not WORKERS, reason="no program can kill a worker")
+def test_a_restarted_worker_serves_only_when_it_has_all_blocks(machines):
+    _, citus = machines
+
+    def posts():
+        status, _, answer = citus.gateway.ask("GET", "/v1/users/reader/timeline")
+        return None if status == 503 else len(answer["posts"])
+
+    citus.gateway.post({"type": "follow", "user_id": "reader", "target_id": "author"})
+    citus.gateway.post({"type": "post", "user_id": "author", "text": "hello"})
+    citus.verify()
+    (port,) = workers("timeline")
+    citus.ok("pause", "timeline")
+    try:
+        citus.gateway.post({"type": "block", "user_id": "author", "target_id": "reader"})
+        assert posts() == 1, "a verified worker serves despite consumer lag"
+        for verb in ("kill", "start"):
+            subprocess.run([WORKERS, verb, port], check=True)
+        assert [posts() for _ in range(30)] == [None] * 30
+    finally:
+        citus.ok("resume", "timeline")
+    until(lambda: posts() == 0, 120, "the block is in effect")
+
+
 @pytest.fixture
 def erasable(cluster, scratch):
     """It has topics of its own, because an erasure changes them."""

@@ -167,7 +167,8 @@ final class Answers {
             answer: try key.question.answer(from: feeds, limit: key.limit, now: now), progress: progress, time: time)
         }
       }
-      guard let database = reader.place.database, database.pool.address.servers.count > 1 else { return find(recent) }
+      guard let database = reader.place.database else { return find(recent) }
+      guard database.pool.address.servers.count > 1 else { return PostgresStore.asOneRequest { find(recent) } }
       return database.readPreferringReplica(sink) { find($0) }
     } then: { [self] result in
       // The shared reader stays the last choice.

@@ -162,7 +162,7 @@ extension PostgresStore {
     return rounds.take()
   }
 
-  private static func hasCitus(_ server: PostgresConnection) throws(DatabaseError) -> Bool {
+  static func hasCitus(_ server: PostgresConnection) throws(DatabaseError) -> Bool {
     try server.run("SELECT FROM pg_extension WHERE extname = 'citus'").count == 1
   }
 

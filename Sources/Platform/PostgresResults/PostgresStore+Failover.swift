@@ -18,8 +18,12 @@ extension PostgresStore {
     var isVerifying = false
   }
 
-  /// Lets the statements of one request share a check.
-  static let requestStart = TaskLocal<ContinuousClock.Instant?>(wrappedValue: nil)
+  private static let requestStart = TaskLocal<ContinuousClock.Instant?>(wrappedValue: nil)
+
+  /// Lets the reads that `body` makes on this thread share a check.
+  package static func asOneRequest<Value>(_ body: () -> Value) -> Value {
+    requestStart.withValue(.now, operation: body)
+  }
 
   package func enforce(_ floor: FailoverFloor) { failover.withLock { $0.floor = floor } }
 
@@ -38,7 +42,10 @@ extension PostgresStore {
     let start = Self.requestStart.get() ?? .now
     if let checkedAt = server.checkedAt, checkedAt >= start { return }
     if pool.hasPrimary {
-      if isVerified(server) { return }
+      if isVerified(server) {
+        server.checkedAt = start
+        return
+      }
       startVerification(floor)
     }
     guard let cursors = try timelineCursors(on: server) else { return }
@@ -66,31 +73,24 @@ extension PostgresStore {
 
   // MARK: - Verified primaries
 
-  /// Lets gateways start or reconnect while the brokers are down or the consumers lag. PostgreSQL empties an unlogged
-  /// table after a crash or promotion.
-  var markAsVerified: String {
-    """
-    CREATE UNLOGGED TABLE IF NOT EXISTS \(catalog).verified(incarnation text PRIMARY KEY);
-    INSERT INTO \(catalog).verified VALUES (\(incarnation)) ON CONFLICT DO NOTHING;
-    """
-  }
-
-  /// Changes with a clean restart, during which another server may have been the primary, and with a restored dump.
-  private var incarnation: String {
-    "format('%s %s', extract(epoch FROM pg_postmaster_start_time()), '\(catalog).verified'::regclass::oid)"
+  private func mark(on server: PostgresConnection) throws(DatabaseError) -> VerifiedMark {
+    guard try Self.hasCitus(server), let timeline = try generations(of: .timeline, server).current(.timeline) else {
+      return VerifiedMark(schema: catalog)
+    }
+    return VerifiedMark(schema: timeline.schema)
   }
 
   private func isVerified(_ server: PostgresConnection) -> Bool {
     if server.isVerifiedPrimary { return true }
-    let sql = "SELECT incarnation FROM \(catalog).verified WHERE incarnation = \(incarnation)"
-    guard let rows = try? server.run(sql), rows.count == 1 else { return false }
-    let found = rows.text(0)
+    guard let mark = try? mark(on: server), let found = try? mark.incarnation(on: server) else { return false }
     // A deposed primary that still runs keeps its mark, so a process that has used another one ignores it.
-    server.isVerifiedPrimary = failover.withLock { state in
+    let isVerified = failover.withLock { state in
       state.primary = state.primary ?? found
       return state.primary == found
     }
-    return server.isVerifiedPrimary
+    // A Citus worker can fail over behind an open connection.
+    server.isVerifiedPrimary = isVerified && mark.schema == catalog
+    return isVerified
   }
 
   /// After a failure, the next read starts it again.
@@ -111,8 +111,11 @@ extension PostgresStore {
       // The target never rises, or a busy log would outrun the consumers. It falls if the log loses its end.
       target = floor.current(from: cursors.offsets)?.merging(target ?? [:]) { min($0, $1) } ?? target
       if let target, cursors.reaches(target) {
-        try server.execute(markAsVerified)
-        let primary = try server.run("SELECT \(incarnation)").text(0)
+        let primary = try server.transaction { () throws(DatabaseError) -> String in
+          // Only a transaction stays on one Citus worker.
+          guard try timelineCursors(on: server)?.reaches(target) == true else { throw .away("a worker failed over") }
+          return try mark(on: server).set(on: server)
+        }
         return failover.withLock { $0.primary = primary }
       }
       usleep(100_000)

@@ -63,7 +63,6 @@ extension PostgresStore {
       part text, name text, version int NOT NULL, errors bigint NOT NULL, trouble text, seen timestamptz NOT NULL,
       PRIMARY KEY (part, name)) WITH (fillfactor = 20);
     CREATE TABLE model(author bytea NOT NULL, weights bytea NOT NULL, place int PRIMARY KEY);
-    \(markAsVerified)
     SET LOCAL citus.enable_schema_based_sharding TO DEFAULT;
     """
   }
@@ -120,6 +119,7 @@ extension PostgresStore {
         if try server.run("SELECT to_regnamespace($1::text) IS NULL", catalog.parameter).integer(0) == 1 {
           guard mayBegin else { return .logStartIsGone }
           try server.execute(catalogSchema)
+          try VerifiedMark(schema: catalog).set(on: server)
           try server.run(
             "INSERT INTO \(catalog).platform(cluster, partitions) VALUES ($1::text, $2::bigint[])", cluster.parameter,
             PostgresArray(SocialTopic.allCases.map { Int64(counts[$0]) }).bytes)

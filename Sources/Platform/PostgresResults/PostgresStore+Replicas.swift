@@ -19,7 +19,7 @@ extension PostgresStore {
   package func readPreferringReplica<Value>(_ sink: Sink, _ body: (SinkProgress) -> Result<Value, DatabaseError>)
     -> Result<Value, DatabaseError>
   {
-    Self.requestStart.withValue(.now) { readOnOneServer(sink, body) }
+    Self.asOneRequest { readOnOneServer(sink, body) }
   }
 
   private func readOnOneServer<Value>(_ sink: Sink, _ body: (SinkProgress) -> Result<Value, DatabaseError>)
