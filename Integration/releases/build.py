@@ -96,9 +96,9 @@ class Build:
                 process.kill()
 
     @contextlib.contextmanager
-    def gateway_alone(self, waits: bool = True) -> Iterator[None]:
-        """No broker and no consumer runs, so nothing can be rebuilt from the log."""
-        words = ["gateway", "--data-dir", self.directory, "--port", self.gateway_port, "-b", self.servers]
+    def gateway_alone(self, waits: bool = True, servers: str = "") -> Iterator[None]:
+        """No consumer runs, so nothing can be rebuilt from the log."""
+        words = ["gateway", "--data-dir", self.directory, "--port", self.gateway_port, "-b", servers or self.servers]
         with self.background(*words, program="streamsocial-platform"):
             if waits:
                 self.wait_until_readable()

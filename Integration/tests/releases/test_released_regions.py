@@ -84,7 +84,8 @@ def test_the_database_answers_and_continues(recorded):
     with restored(regions.dump) as database:
         # Two of its tables have no replica identity yet.
         database.sql("CREATE PUBLICATION everything FOR ALL TABLES")
-        with regions.on(database).gateway_alone():
+        # A restored dump may lack blocks or deletions, so the gateway must be able to compare it with the log.
+        with running(regions.east), regions.on(database).gateway_alone():
             assert wrong_answers(regions.east, expected) == {}
         with running(platform := regions.on(database)):
             until(lambda: stored.has_whole_log(platform), 120, "the results have the whole log", every=0.5)
@@ -95,7 +96,7 @@ def test_the_database_answers_and_continues(recorded):
 @pytest.mark.parametrize("recorded", [path for path in ARCHIVES if path.parent.name == "f8ff0084"], indirect=True)
 def test_sessions_that_wait_for_a_migration_do_not_repeat_it(recorded):
     regions, expected = recorded
-    with restored(regions.dump) as database, contextlib.ExitStack() as stack:
+    with restored(regions.dump) as database, running(regions.east), contextlib.ExitStack() as stack:
 
         def locks(condition):
             return int(database.sql(f"SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND {condition}"))
@@ -106,7 +107,7 @@ def test_sessions_that_wait_for_a_migration_do_not_repeat_it(recorded):
             until(lambda: locks("granted"), 60, "the test has the migration lock")
             gateways = [replace(regions.on(database), port=stack.enter_context(Ports()).first) for _ in range(2)]
             for gateway in gateways:
-                stack.enter_context(gateway.gateway_alone(waits=False))
+                stack.enter_context(gateway.gateway_alone(waits=False, servers=regions.east.servers))
             until(lambda: locks("NOT granted") >= 2, 60, "two sessions wait for the lock")
         for gateway in gateways:
             gateway.wait_until_readable()
