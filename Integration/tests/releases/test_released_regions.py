@@ -93,6 +93,14 @@ def test_the_database_answers_and_continues(recorded):
             stored.import_more(platform)
 
 
+# Makes the gateways overlap when they create the table of the failover check.
+SLOW_VERIFICATION = """
+CREATE FUNCTION public.delay() RETURNS event_trigger LANGUAGE plpgsql AS
+  $$ BEGIN PERFORM pg_sleep(2) FROM pg_event_trigger_ddl_commands() WHERE object_identity LIKE '%.verified'; END $$;
+CREATE EVENT TRIGGER delay ON ddl_command_end EXECUTE FUNCTION public.delay()
+"""
+
+
 @pytest.mark.parametrize("recorded", [path for path in ARCHIVES if path.parent.name == "f8ff0084"], indirect=True)
 def test_sessions_that_wait_for_a_migration_do_not_repeat_it(recorded):
     regions, expected = recorded
@@ -101,6 +109,7 @@ def test_sessions_that_wait_for_a_migration_do_not_repeat_it(recorded):
         def locks(condition):
             return int(database.sql(f"SELECT count(*) FROM pg_locks WHERE locktype = 'advisory' AND {condition}"))
 
+        database.sql(SLOW_VERIFICATION)
         psql = [database.programs / "psql", "-X", address(database.port)]
         with subprocess.Popen(psql, stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, bufsize=0) as holder:
             holder.stdin.write(b"""SELECT pg_advisory_lock(hashtext('"streamsocial_platform"'));\n""")
@@ -112,5 +121,6 @@ def test_sessions_that_wait_for_a_migration_do_not_repeat_it(recorded):
         for gateway in gateways:
             gateway.wait_until_readable()
             assert wrong_answers(gateway, expected) == {}
+        until(lambda: database.sql("SELECT to_regclass('streamsocial_platform.verified')"), 60, "the table exists")
         log = (database.folder / "server.log").read_text()
         assert [line for line in log.splitlines() if "already exists" in line] == []

@@ -21,6 +21,8 @@ struct VerifiedMark {
   /// Returns the incarnation. The caller must have an open transaction.
   @discardableResult
   func set(on server: PostgresConnection) throws(DatabaseError) -> String {
+    // `IF NOT EXISTS` does not protect against a concurrent `CREATE`.
+    try server.run("SELECT pg_advisory_xact_lock(hashtext($1::text))", "\(schema).verified".parameter)
     try server.execute("CREATE UNLOGGED TABLE IF NOT EXISTS \(schema).verified(incarnation text PRIMARY KEY)")
     let insert = "INSERT INTO \(schema).verified VALUES ($1::text) ON CONFLICT DO NOTHING"
     // The next statement needs a row.
