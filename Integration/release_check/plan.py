@@ -5,8 +5,7 @@ import enum
 
 PREVIOUS_RELEASE = "62833097"
 
-SOURCES = ("Package.swift", "Sources")
-PROGRAMS = (*SOURCES, "streamsocial", "scripts/build", "scripts/commit", "scripts/setup")
+PROGRAMS = ("Package.swift", "Sources", "streamsocial", "scripts/build", "scripts/commit", "scripts/setup")
 HARNESS = (*PROGRAMS, "Integration/support")
 PLATFORM_LOAD = (*HARNESS, "Integration/platform_faults")
 PYTEST = (*HARNESS, "Integration/run", "Integration/conftest.py", "Integration/pytest.ini", "Integration/plugins")
@@ -16,7 +15,36 @@ EVERYTHING = (".",)
 PACKAGING = ("deploy", "scripts/package", "scripts/minimal-debian")
 IMAGE = (*PROGRAMS, *PACKAGING, ".dockerignore", "scripts/test-compose", "Integration/support/containers.conf")
 CONTAINERS = (*IMAGE, *PLATFORM_LOAD, "compose.yaml", "Integration/composition")
-SIMULATOR = (*SOURCES, "scripts/simulate")
+
+# The fuzzer and the simulator link only some modules. A test compares these lists with their imports.
+CLUSTER = ("Package.swift", "Sources/Base", "Sources/Host", "Sources/Protocol", "Sources/Cluster")
+FUZZER = (
+    *CLUSTER,
+    "Sources/Verification/SimulatedMachine",
+    "Tests/Verification/HostileBytes",
+    "Tests/Verification/hostile-bytes",
+    "Tests/Support",
+    "Tests/Vectors",
+    "scripts/fuzz",
+)
+SIMULATOR = (
+    *CLUSTER,
+    "Sources/Client/ClusterQueries",
+    "Sources/Operations/CommandLineTool",
+    "Sources/Operations/Takeover",
+    "Sources/Platform/Erasure",
+    "Sources/Platform/Feeds",
+    "Sources/Platform/Language",
+    "Sources/Platform/PostgresResults",
+    "Sources/Platform/Results",
+    "Sources/Platform/SQLiteResults",
+    "Sources/Platform/Sinks",
+    "Sources/Platform/Social",
+    "Sources/Platform/Visibility",
+    "Sources/Programs/simulate",
+    "Sources/Verification",
+    "scripts/simulate",
+)
 
 # The folders of Integration/tests whose long tests do not run in CI.
 TEST_AREAS = (
@@ -124,9 +152,7 @@ def checks(previous: str | None = None, containers: str = "docker", soak_minutes
         *pytest_steps(),
         *deployment_steps(containers),
         *fault_steps(previous, soak_minutes),
-        Step(
-            "fuzz", "scripts/fuzz", (*SOURCES, "scripts/fuzz", "Tests/Verification", "Tests/Support", "Tests/Vectors")
-        ),
+        Step("fuzz", "scripts/fuzz", FUZZER),
         Step("flaws", "scripts/simulate --flaws", (*SIMULATOR, "scripts/flaw-seeds.txt")),
         *seed_slices("seeds-world", "--world", 2000),
         *seed_slices("seeds-nodes", "--nodes", 1000),

@@ -1,6 +1,7 @@
 """`scripts/check-release` in a small repository. Stand-ins take the place of its checks, which need hours."""
 
 import json
+import re
 import shutil
 import subprocess
 
@@ -81,7 +82,8 @@ def test_a_change_repeats_only_the_checks_that_depend_on_it(tree):
         ("deploy/helm/values.yaml", {"test-kubernetes"}),
         ("Tests/Verification/HostileBytes/Target.swift", {"fuzz"}),
         ("scripts/flaw-seeds.txt", set()),
-        ("Sources/Log.swift", {"test-kubernetes", "fuzz", "simulate"}),
+        ("Sources/Platform/Gateway/Route.swift", {"test-kubernetes"}),
+        ("Sources/Cluster/Log.swift", {"test-kubernetes", "fuzz", "simulate"}),
     ]:
         commit(tree, path)
         assert set(check(tree, *chosen)[1]) == repeated
@@ -131,6 +133,18 @@ def test_seeds_run_beside_the_soak_test_and_an_interrupted_run_continues(tree):
 def test_every_declared_input_exists():
     inputs = {path for steps in plan.checks().values() for step in steps for path in step.inputs}
     assert [path for path in inputs if not (ROOT / path).exists()] == []
+
+
+@pytest.mark.parametrize(("program", "inputs"), [("simulate", plan.SIMULATOR), ("hostile-bytes", plan.FUZZER)])
+def test_the_inputs_include_every_imported_module(program, inputs):
+    patterns = ("Tests/*/*/", "Sources/*/*/", "Sources/Cluster/*/*/")
+    folders = {folder.name: folder for pattern in patterns for folder in ROOT.glob(pattern)}
+    modules = [program]
+    for module in modules:
+        assert any(folders[module].is_relative_to(ROOT / path) for path in inputs), module
+        code = "\n".join(file.read_text() for file in folders[module].rglob("*.swift"))
+        modules.extend(set(re.findall(r"\bimport (\w+)$", code, re.MULTILINE)) & folders.keys() - set(modules))
+    assert "Wire" in modules
 
 
 def test_the_long_tests_of_every_area_run_in_ci_or_in_the_release_check():
