@@ -8,6 +8,7 @@ import os
 import re
 import sqlite3
 import sys
+import time
 import urllib.parse
 from unittest import mock
 
@@ -236,6 +237,11 @@ def odd_time(start, number):
     return start + (2 * number + 1.5) / 1000
 
 
+def unread(app, user):
+    answer = app.gateway.get(f"/v1/users/{user}/unread")
+    return answer["unread"], answer["more"]
+
+
 def first_page(app, text):
     page = API(app.gateway.port).get("/v1/search", q=text)
     return page["posts"], page["next"]
@@ -327,13 +333,13 @@ def buried(app):
     # Empty slices and sampled comments stand for the texts without a match.
     times = [int(then + 100 + 30 * number) * 1000 + 1 for number in range(250)]
     if isinstance(app.database, PostgresWork):
-        slices = ", ".join(f"({-1 - number}, 20000, {time}, {time})" for number, time in enumerate(times[::4]))
+        slices = ", ".join(f"({-1 - number}, 20000, {at}, {at})" for number, at in enumerate(times[::4]))
         app.database.server.sql(f"INSERT INTO streamsocial_search_index_1.slice VALUES {slices}")
     else:
         paths = list(app.gateway.log.parent.glob("platform/search-index/user-actions-*.db"))
         for number, path in enumerate(paths):
             with contextlib.closing(sqlite3.connect(path, timeout=60)) as file, file:
-                rows = [(time,) for time in times[number :: len(paths)]]
+                rows = [(at,) for at in times[number :: len(paths)]]
                 file.executemany("INSERT INTO doc VALUES (? << 20, 4092, 85, randomblob(16), x'00', '', '')", rows)
     return texts
 
@@ -367,7 +373,7 @@ def test_long_runs_without_a_visible_match_reveal_neither_words_nor_times(app):
     start = app.history.start + 3300
     post = event("post", 93, start, text="ebb flow")
     app.send([post, event("comment", 99, start + 0.5, post_id=post_id(post), text="First")])
-    texts = [("tide ebb", "tide flow")[number % 2] + (" @97" if number < 20_050 else "") for number in range(22_000)]
+    texts = [("tide ebb", "tide flow")[number % 2] + " @97" for number in range(22_000)]
     app.send(
         [event("comment", 96, odd_time(start + 1, n), post_id=post_id(post), text=one) for n, one in enumerate(texts)],
         [event("block", 93, target_id=96), event("post", 99, start - 1, text="tide @97")],
@@ -375,18 +381,9 @@ def test_long_runs_without_a_visible_match_reveal_neither_words_nor_times(app):
     assert app.pages("tide")[0] == ["tide @97"]
     assert first_page(app, "tide")[1] == first_page(app, "missing")[1]
 
-    def inbox():
-        page = app.gateway.get("/v1/users/97/notifications")
-        return [one["names"] for one in page["notifications"]], page["next"]
-
-    # The planted mentions have nearly used up the budget.
-    assert inbox() == ([[99]], None)
-    shy = range(300, 320)
-    app.send([event("lock", user) for user in shy], [event("post", user, text="@97") for user in list(shy) * 100])
-    assert inbox() == ([[99]], None)
-    app.send([event("post", shy[0], text="@97") for _ in range(100)])
-    names, cursor = inbox()
-    assert names == [] and cursor.endswith("0-7000-8000-000000000000")
+    inbox = app.gateway.get("/v1/users/97/notifications")
+    assert [one["names"] for one in inbox["notifications"]] == [[99]] and inbox["next"] is None
+    assert unread(app, 97) == (1, False)
 
     thread = f"/v1/posts/{post_id(post)}"
     cursor = app.gateway.get(thread)["next"]
@@ -399,15 +396,87 @@ def test_long_runs_without_a_visible_match_reveal_neither_words_nor_times(app):
 
 
 @pytest.mark.long
-def test_hidden_mentions_do_not_decide_whether_a_late_one_is_unread(app):
-    reader, shy, start = 400, range(402, 558, 3), app.history.start
-    app.send(
-        [event("lock", user) for user in shy],
-        [event("post", user, start + 1, text=f"@{reader}") for user in list(shy) * 100],
-        [event("mark_read", reader)],
-        [event("post", 399, start, text=f"Late, @{reader}")],
-    )
-    assert app.gateway.get(f"/v1/users/{reader}/unread")["unread"] == 1
+def test_a_flood_of_hidden_mentions_ends_a_page_with_a_rounded_cursor(app):
+    app.send([event("post", 99, app.history.start - 1000, text="Hello, @98")])
+    # Mentions without posts are hidden, too.
+    end = int(app.history.start * 1000)
+    times = range(end - 100_000, end)
+    if isinstance(app.database, PostgresWork):
+        app.database.server.sql(
+            f"""INSERT INTO streamsocial_notifications_1.mention SELECT m.user, new, key, new
+            FROM streamsocial_notifications_1.mention m, generate_series({times[0]}, {times[-1]}) AS n,
+            CAST(lpad(to_hex(n), 12, '0') || '70008000000000000001' AS uuid) AS new WHERE key = '98'"""
+        )
+    else:
+        path = min(app.gateway.log.parent.glob("platform/notifications/user-actions-*.db"))
+        with contextlib.closing(sqlite3.connect(path, timeout=60)) as file, file:
+            ids = [{"id": bytes.fromhex(f"{at:012x}70008000000000000001")} for at in times]
+            file.executemany("INSERT INTO mention VALUES (99, :id, '98', :id)", ids)
+    inbox = "/v1/users/98/notifications"
+    page = app.gateway.get(inbox)
+    assert page["notifications"] == [] and page["next"].endswith("0-7000-8000-000000000000")
+    assert int(page["next"][:13].replace("-", ""), 16) <= end - 25_000
+    while page["next"]:
+        page = app.gateway.get(f"{inbox}?before={page['next']}")
+    assert [one["names"] for one in page["notifications"]] == [[99]]
+
+
+@pytest.mark.long
+def test_a_late_mention_is_unread_below_any_number_of_others(app):
+    reader, start = 400, app.history.start
+    late = event("post", 399, start, text=f"Late, @{reader}")
+    others = [event("post", user, start + 1, text=f"@{reader}") for user in (401, 402) * 2200]
+    app.send([event("lock", 402)], others[:100], [event("mark_read", reader)])
+    few = app.work(f"/v1/users/{reader}/notifications?limit=10")
+    app.send(others[100:], [event("mark_read", reader)])
+    app.send([late, event("post", 402, start, text=f"Private, @{reader}")])
+    assert unread(app, reader) == (1, False)
+    page = app.gateway.get(f"/v1/users/{reader}/notifications?before={min(one['id'] for one in others)}")
+    assert [one["unread"] for one in page["notifications"]] == [True]
+    assert not excess(few, app.work(f"/v1/users/{reader}/unread", baseline=few))
+    for text, count in ((f"Still @{reader}", 1), ("Nobody", 0)):
+        app.send([event("edit", 399, post_id=post_id(late), text=text)])
+        assert unread(app, reader) == (count, False)
+
+
+def test_late_reactions_do_not_displace_each_other(app):
+    author, start = 410, app.history.start
+    quiet, loud = (event("post", author, start, text="Hi") for _ in range(2))
+    app.send([quiet, loud, event("mark_read", author)], [event("like", 411, start + 1, post_id=post_id(quiet))])
+    app.send([event("comment", 411, start + 2, post_id=post_id(loud), text="Yes") for _ in range(210)])
+    app.send([event("like", 412, start + 3, post_id=post_id(loud))])
+    assert unread(app, author) == (3, False)
+
+
+@pytest.mark.parametrize("number, kind", enumerate(["block", "suspend", "mute"]))
+def test_hidden_profiles_take_no_places_in_a_search_for_people(app, number, kind):
+    # They are in one partition.
+    viewer, wanted, *hidden = range(40_000 + 1000 * number, 40_610 + 1000 * number, 3)
+    names = {wanted: "z", **{user: f"a{user}" for user in hidden}}
+    app.send([event("profile", user, name=f"N{kind}{name}", handle=f"h{kind}{name}") for user, name in names.items()])
+    if kind == "block":
+        app.send([event(kind, user, target_id=viewer) for user in hidden])
+    else:
+        app.send([event(kind, viewer, target_id=user, reason="spam") for user in hidden])
+    for text in (f"n{kind}", f"h{kind}"):
+        assert app.gateway.get(f"/v1/people?q={text}&as={viewer}")["people"] == [wanted]
+
+
+def test_private_posts_change_nothing_in_a_trend(app):
+    shy, then = 420, time.time() - 5 * 3600
+
+    def trend():
+        trends = app.gateway.get(f"/v1/trends?minutes=60&after={app.after}")["trends"]
+        return [one for one in trends if one["tag"].startswith("caf")]
+
+    app.send([event("post", 421, then - 60 * number, text="#café") for number in range(48)])
+    app.send([event("post", user, text="#café") for user in range(421, 427)])
+    public = [{"tag": "café", "people": 6, "usual": 2}]
+    assert trend() == public
+    posts = [event("post", shy, then, text="#café") for _ in range(10)]
+    replies = [event("comment", 421, then + 1, post_id=post_id(post), text="#café") for post in posts]
+    app.send(posts, replies, [event("lock", shy), event("post", shy, text="#cafe")])
+    assert trend() == public
 
 
 @pytest.mark.long

@@ -25,8 +25,8 @@ extension FeedReader {
       return try read(as: user) { feed throws(DatabaseError) -> Result in
         let (time, markedAt, hasDecisions) = try feed.view.inboxState(of: user)
         let keys = try feed.view.mentionKeys(of: user)
-        var mark = ReadMark(time: time)
-        if let markedAt { try mark.findLateEvents(of: user, keys: Array(keys.keys), after: markedAt, rows, feed) }
+        var mark = ReadMark(time: time, arrival: markedAt)
+        try mark.findLateEvents(of: user, in: feed.view)
         return try body(
           Inbox(user: user, rows: rows, feed: feed, mark: mark, mentionKeys: keys, hasDecisions: hasDecisions))
       }
@@ -88,9 +88,7 @@ struct Inbox {
         Entry.init)
     }
     var mentioning: Set<PostID?> = []
-    var allowance = MentionAllowance()
-    let isCharged: (Entry) -> Bool = { allowance.charge($0.notice) }
-    return try .filled(to: limit, from: list, position: \.notice.newest, charging: isCharged) {
+    return try .filled(to: limit, from: list, position: \.notice.newest, maximumSkipped: SkipBudget.random()) {
       entries throws(DatabaseError) in
       // A post may have the user's handle and id.
       try visible(entries.map(\.notice), keys: keys).map { notice in
@@ -113,6 +111,7 @@ struct Inbox {
     }
     let quoted = mentions.compactMap { notice in notice.post.flatMap { shown[$0] }.map { ($0, notice.newest) } }
     let mentioning = try naming(quoted, keys: keys)
+    let late = try mark.lateEvents(among: quoted.map { PostID(author: $0.post.author, id: $1) }, in: view)
     let sanctioned = try feed.ownPosts(notices.filter { $0.terms != nil }.compactMap { $0.post.flatMap { posts[$0] } })
     let accepting = try feed.stillAccepting(among: notices.filter { $0.kind == .followAccepted }.flatMap(\.names))
     try feed.loadBlocks(with: ids.map(\.author))
@@ -129,7 +128,8 @@ struct Inbox {
         let written: Int64? = notice.newest == id.id ? posts[id]?.stamp : posts[id]?.edited
         let mention = Reaction(id.author, to: .user(user), at: min(notice.newest.milliseconds, written ?? .max))
         guard id.author != user, viewer.heeds(mention) else { return nil }
-        notice.isUnread = mark.isUnread(notice.newest, stamp: mention.stamp)
+        let isLate = late.contains(PostID(author: id.author, id: notice.newest))
+        notice.isUnread = isLate || mark.isUnread(notice.newest, stamp: mention.stamp)
       }
       if posts[id] != nil {
         if shown[id] == nil, flaw("a hidden or private post notifies") { return notice }
@@ -201,7 +201,7 @@ struct Inbox {
     while !open.isEmpty {
       let keys = open.map(\.key)
       let lists = try rows.newest(in: keys, count: depth).map { Array($0.sorted { $0.id > $1.id }.prefix(depth)) }
-      let candidates = zip(lists, try lateReactions(in: keys)).map { $0 + $1 }
+      let candidates = zip(lists, try lateReactions(in: open)).map { $0 + $1 }
       if depth > Self.checkedShares { try barPrivateShares(in: keys, lists, &barred) }
       try barComments(among: zip(keys, candidates).filter { costly.contains($0.0) }.flatMap { $0.1 }, &barred)
       try feed.loadBlocks(with: candidates.joined().map(\.reaction.user))

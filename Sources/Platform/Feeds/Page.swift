@@ -9,16 +9,13 @@ public struct Page<Item: Sendable & Equatable, Position: Sendable & Equatable>: 
 
   /// The most items of a page.
   static var maximumCount: Int { 200 }
-  /// The budget of a page: after so many hidden entries it is short, and has a `next`.
-  private static var maximumSkipped: Int { 20_000 }
 
   /// Fills a page. `items` gets some entries of the list at a time, and returns their items, or nil for hidden ones.
   ///
-  /// - Parameter isCharged: whether a hidden entry counts toward the budget. The others have no effect on the page, so
-  ///   a list that selects by content needs it.
+  /// - Parameter maximumSkipped: after so many hidden entries the page is short, and has a `next`.
   static func filled<Entry>(
     to limit: Int, from list: Merge<Entry>, position: (Entry) -> Position,
-    charging isCharged: (Entry) -> Bool = { _ in true }, _ items: ([Entry]) throws(DatabaseError) -> [Item?]
+    maximumSkipped: Int = SkipBudget.fixed, _ items: ([Entry]) throws(DatabaseError) -> [Item?]
   ) throws(DatabaseError) -> Page where Position: PagePosition {
     let limit = min(max(1, limit), maximumCount)
     var (list, page, tries, skipped) = (list, Page(), 0, 0)
@@ -33,7 +30,7 @@ public struct Page<Item: Sendable & Equatable, Position: Sendable & Equatable>: 
           if page.items.count == limit { return page }
           page.items.append(item)
           page.next = position(entry)
-        } else if isCharged(entry) {
+        } else {
           skipped += 1
           if skipped == maximumSkipped / 2 { halfway = position(entry) }
           guard skipped == maximumSkipped, let halfway else { continue }

@@ -1,5 +1,4 @@
 import Database
-import Language
 import Primitives
 import Sinks
 import Social
@@ -107,12 +106,6 @@ extension FeedReader {
       return try feed.profile(of: owner.user)
     }
   }
-
-  /// People whose handles begin with a text, or whose names have words that begin with all of its words. An exact
-  /// handle or id comes first, and then those with the most followers.
-  public func people(matching text: String, as viewer: UserID? = nil, limit: Int) throws(DatabaseError) -> [UserID] {
-    try read(as: viewer) { feed throws(DatabaseError) in Array(try feed.people(matching: text).prefix(limit)) }
-  }
 }
 
 extension Feed {
@@ -121,26 +114,6 @@ extension Feed {
     let absences = try view.absences(among: users)
     try loadBlocks(with: users)
     return users.filter { absences[$0] != .deleted && viewer.lists($0, isSuspended: absences[$0] != nil) }
-  }
-
-  fileprivate func people(matching text: String) throws(DatabaseError) -> [UserID] {
-    let handle = text.split(whereSeparator: \.isWhitespace).joined(separator: " ").drop { $0 == "@" || $0 == "＠" }
-    let key = Entity.key(of: String(handle))
-    guard !key.isEmpty, !key.utf8.contains(0) else { return [] }
-    let words = PersonTables.words(of: String(handle)).sorted { $0.utf8.count > $1.utf8.count }
-    let found = try view.users(handle: key, words: words.first.map { ($0, words.dropFirst().first ?? $0) }, count: 200)
-    let named = try view.active(among: Set([text, String(handle), key].compactMap { UserID($0) }))
-    var exact: Set<UserID> = []
-    let matches = try people(present(Array(found.union(named))), withBio: false).filter { person in
-      let own = person.parts[.handle].map(Entity.key) ?? ""
-      if own == key || named.contains(person.user) { return exact.insert(person.user).inserted }
-      let name = PersonTables.words(of: person.parts[.name] ?? "")
-      return own.utf8.starts(with: key.utf8)
-        || !words.isEmpty && words.allSatisfy { word in name.contains { $0.utf8.starts(with: word.utf8) } }
-    }
-    let users = matches.map(\.user)
-    let ranks = zip(users, try view.followerCounts(of: users)).map { (exact.contains($0) ? Int64.min : -$1, $0) }
-    return ranks.sorted(by: <).map(\.1)
   }
 
   /// Without the people whom the viewer may not see, and without handles that belong to others.

@@ -5,84 +5,63 @@ import Visibility
 
 /// Which events of an inbox are read: those up to the time in a `mark_read` that had arrived before it.
 struct ReadMark {
-  private static let maximumLateEvents = 200
-  /// How many mentions of the last week are searched for late ones.
-  private static let maximumMentions = 2000
-
   /// Unix milliseconds, or -1 if the user has read nothing.
   var time: Int64 = -1
-  /// The events that arrived after the mark but are dated before it, with their users.
+  /// When the last `mark_read` arrived. Nil if that is unknown.
+  var arrival: Int64?
+  /// The events that arrived after the mark but are dated before it, with their users. Mentions are not among them.
   var late: [EventID: UserID] = [:]
+  /// Whether there were too many to load.
+  var lacksLateEvents = false
 
   func isUnread(_ id: EventID, stamp: Int64) -> Bool { min(id.milliseconds, stamp) > time || late[id] != nil }
   func isUnread(_ told: InboxView.Told) -> Bool { isUnread(told.id, stamp: told.reaction.stamp) }
 
-  /// Skips the part of an inbox that is certainly read. Nil if nothing below `position` can be unread.
+  /// Skips the part of an inbox that is certainly read. Nil if only late mentions can be unread below `position`.
   func nextUnreadPosition(from position: EventID) -> EventID? {
     if position.milliseconds > time { return position }
     // A late reaction's entry stands at the newest reaction of its half day.
     return late.keys.filter { $0 < position }.max().map { min(position, InboxView.endOfSlot($0)) }
   }
 
-  /// Finds the late events. `keys` are the names by which the user can be mentioned.
-  mutating func findLateEvents(
-    of user: UserID, keys: [String], after arrival: Int64, _ inbox: InboxView, _ feed: Feed
-  ) throws(DatabaseError) {
-    let oldest = EventID(atLeast: max(0, arrival - CommonLimits.memory))
-    // An edit may have added the mention, so its event and its post can differ.
-    var posts: [PostID: PostID] = [:]
-    for key in keys {
-      for notice in try newestMentions(key, after: oldest, inbox, feed) {
-        if let post = notice.post { posts[PostID(author: post.author, id: notice.newest)] = post }
-      }
-    }
-    let events = try feed.view.lateEvents(
-      for: user, or: Array(posts.keys), after: arrival, count: Self.maximumLateEvents)
-    let shown = try feed.shown(among: events.compactMap { posts[$0] })
-    for event in events where event.id.milliseconds <= time && posts[event].map(shown.contains) != false {
-      late[event.id] = event.author
-    }
+  mutating func findLateEvents(of user: UserID, in view: TimelineView) throws(DatabaseError) {
+    guard let arrival else { return }
+    let budget = SkipBudget.random()
+    let events = try view.lateEvents(for: user, datedUntil: time, after: arrival, count: budget)
+    for event in events { late[event.id] = event.author }
+    lacksLateEvents = events.count >= budget
   }
 
-  /// Those that are dated before the mark. Hidden ones displace others only beyond their `MentionAllowance`.
-  private func newestMentions(_ key: String, after oldest: EventID, _ inbox: InboxView, _ feed: Feed)
-    throws(DatabaseError) -> [Notice]
-  {
-    var found: [Notice] = []
-    var allowance = MentionAllowance()
-    var budget = Self.maximumMentions
-    while budget > 0 {
-      let before: EventID = found.last?.newest ?? EventID(atLeast: time + 1)
-      let count: Int = budget + 100
-      let next = try inbox.mentions(key, after: oldest, before: before, count: count)
-        .sorted { $0.newest > $1.newest }.prefix(count)
-      if next.count <= budget { return found + next }
-      let shown = try feed.shown(among: next.compactMap(\.post))
-      for notice in next where budget > 0 {
-        found.append(notice)
-        if notice.post.map(shown.contains) == true || allowance.charge(notice) { budget -= 1 }
-      }
-    }
-    return found
-  }
-}
-
-extension Feed {
-  fileprivate func shown(among posts: [PostID]) throws(DatabaseError) -> Set<PostID> {
-    posts.isEmpty ? [] : Set(try visible(posts).compactMap { $0?.post })
+  /// Those of these events, by user and id, that arrived after the mark but are dated before it.
+  func lateEvents(among events: [PostID], in view: TimelineView) throws(DatabaseError) -> Set<PostID> {
+    guard let arrival else { return [] }
+    return try view.lateEvents(among: events.filter { $0.id.milliseconds <= time }, after: arrival)
   }
 }
 
 extension Inbox {
   /// The late reactions of each group. They may be older than those that a notification names.
-  func lateReactions(in groups: [Group]) throws(DatabaseError) -> [[InboxView.Told]] {
+  func lateReactions(in groups: [(key: Group, value: Sum)]) throws(DatabaseError) -> [[InboxView.Told]] {
     var lists = [[InboxView.Told]](repeating: [], count: groups.count)
     for (slot, events) in Dictionary(grouping: mark.late, by: { InboxView.slot($0.key) }) {
-      let places = groups.indices.filter { groups[$0].slot == slot }
-      let found = try rows.reactions(in: places.map { groups[$0] }, by: Set(events.map(\.value)))
-      for (place, list) in zip(places, found) { lists[place] = list.filter { mark.late[$0.id] != nil } }
+      let people: Set<UserID> = Set(events.map(\.value))
+      // Start from the shorter list: the group's people, or the late ones.
+      let places: [Int] = groups.indices.filter { groups[$0].key.slot == slot }
+      let small: [Int] = places.filter { groups[$0].value.people < people.count }
+      let large: [Int] = places.filter { groups[$0].value.people >= people.count }
+      var found = try rows.newest(in: small.map { groups[$0].key }, count: .max)
+      found += try rows.reactions(in: large.map { groups[$0].key }, by: people)
+      for (place, list) in zip(small + large, found) { lists[place] = list.filter { mark.late[$0.id] != nil } }
     }
     return lists
+  }
+
+  /// Up to about `count` mentions that may be late, including hidden ones.
+  func lateMentions(count: Int) throws(DatabaseError) -> (notices: [Notice], isComplete: Bool) {
+    guard let arrival = mark.arrival else { return ([], true) }
+    let found = try rows.lateMentions(mentionKeys.keys.sorted(), after: arrival, count: count)
+    let dated = found.filter { $0.notice.newest.milliseconds < min(mark.time + 1, mentionKeys[$0.key] ?? .max) }
+    return (dated.map(\.notice), found.count < count)
   }
 
   /// The unread reactions in these lists. A like, share or follow that repeats a read one is not among them.

@@ -31,10 +31,20 @@ extension Feed {
       try matches.hits(before: last?.position ?? before, count: count)
     }
     // The page must not reveal which words hidden texts have. The window bounds their number.
-    let isCharged: (SearchHit) -> Bool = { _ in !matches.hasWords }
-    var page = try SearchPage.filled(to: limit, from: list, position: \.position, charging: isCharged) {
+    let budget: Int = matches.hasWords ? .max : SkipBudget.fixed
+    // A private author's posts need no look-ups, whose time would tell that they match.
+    var closedAuthors: Set<UserID> = []
+    if let author = matches.author, viewer.sight == nil { closedAuthors = try closed(among: [author]) }
+    func mayBeShown(_ hit: SearchHit) -> Bool {
+      (hit.post.about != nil || !closedAuthors.contains(hit.post.post.author)) && letters.areIn(hit.post.text)
+    }
+    var page = try SearchPage.filled(to: limit, from: list, position: \.position, maximumSkipped: budget) {
       hits throws(DatabaseError) in
-      try show(zip(hits, facts(of: hits, matches)).map { letters.areIn($0.post.text) ? $1 : nil })
+      var posts = [VisiblePost?](repeating: nil, count: hits.count)
+      let places: [Int] = hits.indices.filter { mayBeShown(hits[$0]) }
+      if places.isEmpty { return posts }
+      for (place, post) in zip(places, try show(facts(of: places.map { hits[$0] }, matches))) { posts[place] = post }
+      return posts
     }
     if page.next == nil { page.next = matches.nextWindow }
     return try counted(page)

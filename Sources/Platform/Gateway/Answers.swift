@@ -85,7 +85,8 @@ final class Answers {
   private static let interval = TimeSpan.milliseconds(10)
   /// How long to cache answers that are the same for all users. They need much work and change slowly.
   private static let cacheNanoseconds: Int64 = 1_000_000_000
-  /// The hour's trends are kept this many times as long as they took, so their share of the time does not grow.
+  /// The hour's trends are kept this many times as long as they took, and shorter periods in proportion. So their share
+  /// of the time does not grow.
   private static let restFactor: Int64 = 100
   private static let longestRestNanoseconds: Int64 = 60_000_000_000
   private static let progressNanoseconds: Int64 = 30_000_000
@@ -175,8 +176,9 @@ final class Answers {
       if reader === self.reader { idle[sink]?.insert(reader, at: 0) } else { idle[sink]?.append(reader) }
       if case .success(let found) = result, recent == nil { note(found.progress, of: sink, askedAt: time) }
       if case .success(var found) = result, key.question.isAboutEverybody {
-        if key.question == .trends(minutes: 60) {
-          found.extraNanoseconds = min(Self.restFactor * (MonotonicClock.nanoseconds - time), Self.longestRestNanoseconds)
+        if case .trends(let minutes) = key.question {
+          let rest: Int64 = min(Self.restFactor * (MonotonicClock.nanoseconds - time), Self.longestRestNanoseconds)
+          found.extraNanoseconds = rest * Int64(minutes) / 60
         }
         cache = cache.filter { time - $0.value.time < Self.cacheNanoseconds + $0.value.extraNanoseconds }
         cache[key] = found

@@ -33,7 +33,8 @@ public enum Sink: String, CaseIterable, Sendable {
     return switch self {
     case .notifications: (retention.name, "told", retention.sqliteSchema, retention.postgresSchema)
     case .recommendations: ("taste_newest", "taste", HistoryReader.tasteIndex, HistoryReader.tasteIndex)
-    case .timeline, .searchIndex, .analytics: nil
+    case .analytics: ("tag_use_tag", "tag_use", AnalyticsTables.tagIndex, AnalyticsTables.tagIndex)
+    case .timeline, .searchIndex: nil
     }
   }
 

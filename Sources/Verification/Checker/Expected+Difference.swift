@@ -36,6 +36,9 @@ extension Expected {
     found["doc"] = found["doc"].map { rows in
       Set(rows.map { row in "\((Int64(row.prefix { $0 != "|" }) ?? 0) >> 20)\(row.drop { $0 != "|" })" })
     }
+    if let expected = wanted["mention"], let rows = found["mention"] {
+      found["mention"] = Self.withoutLateMentions(rows, of: expected)
+    }
     found["look"]?.formIntersection(wanted["look"] ?? [])
     found["aside"] = found["aside"].map { rows in Set(rows.map { Self.columns($0, 1...1) }) }
     found["unknown"] = found["unknown"].map { rows in
@@ -53,6 +56,20 @@ extension Expected {
       }
     }
     return Self.difference(wanted, found: found, clock: clock, erasedUntil: erasedUntil)
+  }
+
+  /// A late mention has a second row, with `late ` before its key, which must not outlast it. Release 0.5 stored none.
+  /// `ExpectedAnswers` notices if we lose one.
+  private static func withoutLateMentions(_ rows: Set<String>, of expected: Set<String>) -> Set<String> {
+    let names: Set<[UInt8]> = Set(expected.map { Array($0.utf8.dropLast(32)) })
+    return rows.filter { row in
+      var name: [UInt8] = Array(row.utf8.dropLast(32))
+      guard !expected.contains(row), let space = name.lastIndex(of: UInt8(ascii: " ")),
+        name[..<space].suffix(5).elementsEqual("|late".utf8)
+      else { return true }
+      name.removeSubrange(space - 4...space)
+      return !names.contains(name)
+    }
   }
 
   /// A user's id may have the separator, too.
@@ -130,6 +147,7 @@ extension Expected {
   private static func expiry(of table: String, clock: Int64) -> (isLast: Bool, time: Int64)? {
     let week: Int64 = 7 * 86_400_000
     return switch table {
+    // Release 0.5 kept them for two hours only.
     case "tag_use": (false, (clock - 7_200_000) / 60_000)
     case "amount": (false, (clock - week) / 60_000)
     case "tag_hour", "views": (false, (clock - week) / 3_600_000)

@@ -162,15 +162,21 @@ func aHundredFreshAccountsCannotLiftEachOther(_ store: Store, isAppOld: Bool) th
   try change(world, "DROP INDEX post_recent; DROP INDEX bond_recent")
 }
 
-@Test(arguments: Store.allCases) func aLargeTrendChecksOnlyASample(_ store: Store) throws {
+@Test(arguments: Store.allCases) func aLargeTrendIsEstimatedFromVisiblePostsAlone(_ store: Store) throws {
   let world = try World(store)
-  try world.add(each: users(1...500), .post(text: "#rain"))
-  try world.add(each: users(501...1000), .post(text: "#rain"))
   var checked: Set<PostID> = []
-  let trends = try world.reader.trends(minutes: 60, now: world.now) { posts in
-    checked.formUnion(posts)
-    return Set(posts.filter { $0.author > 500 })
+  func people() throws -> [Int64] {
+    let trends = try world.reader.trends(minutes: 60, now: world.now) { posts in
+      checked.formUnion(posts)
+      return Set(posts.filter { $0.author > 1500 })
+    }
+    return trends.map(\.people)
   }
-  #expect(checked.count == 200)
-  #expect(trends.map { (450...550).contains($0.people) } == [true])
+  for first: Int64 in [1, 501, 1001] { try world.add(each: users(first...first + 499), .post(text: "#rain")) }
+  let estimate = try people()
+  #expect(checked.count < 1100)
+  // The standard deviation is 27.
+  #expect(estimate.map { (1250...1750).contains($0) } == [true])
+  try world.add(each: users(1501...1700), .post(text: "#rain"))
+  #expect(try people() == estimate)
 }

@@ -32,7 +32,9 @@ private final class RecordingStore: ResultStore {
       try rows.firstDigests(forIDsOf: events)
     }
     func timeOfText(beyond reach: SearchWindow.Reach, before time: Int64) -> Int64? { nil }
-    func hits(_ search: Search, before: SearchPosition?, count: Int) -> [SearchHit] { [] }
+    func hits(_ search: Search, before: SearchPosition?, count: Int) throws(DatabaseError) -> [SearchHit] {
+      try rows.hits(search, before: before, count: count)
+    }
   }
 
   let store: any ResultStore
@@ -77,6 +79,9 @@ private final class RecordingStore: ResultStore {
   _ = try feeds.followers(of: 1, limit: 5)
   _ = try feeds.profile(of: 1, as: 2)
   _ = try feeds.notifications(of: 1, limit: 5)
+  _ = try feeds.unread(of: 1)
+  _ = try feeds.people(matching: "ada", as: 2, limit: 5)
+  _ = try feeds.trends(minutes: 5, now: world.now, limit: 5)
   _ = try feeds.saved(by: 1, limit: 5, before: nil)
   _ = try feeds.results.facts(forWriting: events)
 
@@ -93,4 +98,17 @@ private final class RecordingStore: ResultStore {
   let statements = store.statements.withLock { $0 }
   #expect(statements.count > 30)
   for (sql, sink) in statements { #expect(try scans(sql, sink) == [], "\(sql)") }
+}
+
+@Test(arguments: Store.allCases) func aPrivateMatchAddsNoLookUpToASearchByAuthor(_ store: Store) throws {
+  let world = try World(store)
+  try world.add(1, .lock)
+  try world.add(1, .post(text: "walrus"))
+  func lookUps(_ text: String) throws -> [String: Sink] {
+    let recording = RecordingStore(world.reader.store)
+    #expect(try SocialReader(store: recording).feeds.search(text, as: 2, limit: 5).items == [])
+    return recording.statements.withLock { $0 }
+  }
+  #expect(try lookUps("from:1 walrus") == lookUps("from:1 narwhal"))
+  #expect(try world.search("from:1 walrus", as: 1) == ["walrus"])
 }

@@ -1,6 +1,7 @@
 extension AnalyticsTables {
   /// `tag` is the key that all spellings of a tag have. `post` is the id of the post with the tag, which is needed when
-  /// the post is edited or deleted. `tag_hour` counts the tags of new posts. `crowd` counts the rows of `active`.
+  /// the post is edited or deleted. `crowd` counts the rows of `active`. `tag_hour` counts the tags of new posts,
+  /// including private ones; only gateways of release 0.5 read it.
   static let all: [ResultTable] = [
     ResultTable(
       "amount", ["minute": .number, "type": .text, "n": .number], key: "minute, type", owner: .everybody, fillFactor: 50
@@ -33,6 +34,9 @@ extension AnalyticsTables {
   static let postgresIndexes = """
     CREATE INDEX tag_use_minute ON tag_use(minute);
     """
+
+  /// The condition always holds. It keeps the query planners from scanning this index to group by tag.
+  static let tagIndex = "CREATE INDEX tag_use_tag ON tag_use(tag, minute, user, post, shown) WHERE shown <> '';"
 
   private static let removeActive = """
     , removed AS (

@@ -9,7 +9,7 @@ final class AnalyticsTables: SinkTables {
   static let hour: Int64 = 60 * minute
   static let day: Int64 = 24 * hour
   /// How long single uses of tags are kept. Everything else is kept for 7 days.
-  static let tagMemory = 2 * hour
+  static let tagMemory = day + 2 * hour
   static let memory = 7 * day
   /// The most tags of a post that count, so that a single post cannot flood the trends.
   static let maximumTags = 10

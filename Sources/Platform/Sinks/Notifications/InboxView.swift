@@ -99,17 +99,34 @@ package struct InboxView {
       read: { post, _ in post })
   }
 
-  package func mentions(_ key: String, after: EventID? = nil, before: EventID, count: Int) throws(DatabaseError)
-    -> [Notice]
-  {
+  package func mentions(_ key: String, before: EventID, count: Int) throws(DatabaseError) -> [Notice] {
     let sql = """
       SELECT user, post, id FROM mention WHERE key = ?1 AND id < ?2
         AND id > coalesce((SELECT r.id FROM retention r WHERE r.one = 1 AND r.id > ?3), ?3) ORDER BY id DESC LIMIT ?4
       """
-    return try rows.all(sql, key, before, after ?? NotificationTables.imported, count) {
-      guard let post = $0.entry(0), let id = $0.eventID(2) else { return nil }
-      return Notice(kind: .mention, post: post, people: 1, names: [post.author], newest: id)
-    }
+    return try rows.all(sql, key, before, NotificationTables.imported, count, read: Self.mention)
+  }
+
+  /// For each key, at least `count` of its mentions in posts that a late event wrote or edited after `time`.
+  package func lateMentions(_ keys: [String], after time: Int64, count: Int) throws(DatabaseError)
+    -> [(key: String, notice: Notice)]
+  {
+    // `|| ''` keeps the planners from the index of keys.
+    let sql = """
+      SELECT * FROM (SELECT user, post,
+          (SELECT m.id FROM mention m WHERE m.user = l.user AND m.post = l.post AND m.key || '' = ?2) AS added
+        FROM mention l WHERE key = ?1 AND id > ?3) AS late
+      WHERE added > coalesce((SELECT r.id FROM retention r WHERE r.one = 1), ?4) LIMIT ?5
+      """
+    return try rows.all(
+      sql, each: keys,
+      { [NotificationTables.lateKey($0), $0, EventID(atLeast: time), NotificationTables.imported, count] },
+      read: { key, row in Self.mention(row).map { (key, $0) } })
+  }
+
+  private static func mention(_ row: any ResultRow) -> Notice? {
+    guard let post = row.entry(0), let id = row.eventID(2) else { return nil }
+    return Notice(kind: .mention, post: post, people: 1, names: [post.author], newest: id)
   }
 
   /// For each post, when the names with these keys came into it.

@@ -1,6 +1,7 @@
 import Database
 import Language
 import Social
+import Visibility
 
 /// Actions that concern other users, and groups of them for notifications: "7 and 41 others liked your post".
 struct NotificationTables: SinkTables {
@@ -19,6 +20,10 @@ struct NotificationTables: SinkTables {
   static let maximumMentions = 20
   /// The id of imported mentions. They notify nobody, also after an edit that keeps them.
   static let imported = EventID(atLeast: 0)
+
+  /// A mention in a late event has a second row with this key, whose `id` is the arrival time. So `mention_key` also
+  /// finds mentions by arrival, and every release deletes that row with its post. No mentioned name has a space.
+  static func lateKey(_ key: String) -> String { "late " + key }
 
   private let insert: any RowWrite
   private let takeBack: any RowWrite
@@ -51,11 +56,18 @@ struct NotificationTables: SinkTables {
     }
     guard let (post, text) = change.event.writing else { return }
     let keys = Entity.mentions(in: text).prefix(Self.maximumMentions).map(\.key)
-    if change.event.type == .edit { try removeMentions(of: post, except: keys) }
+    if change.event.type == .edit { try removeMentions(of: post, except: keys + keys.map(Self.lateKey)) }
+    try addMentions(keys, in: post, id: change.event.isImported ? Self.imported : change.event.id)
+    if !change.event.isImported, change.event.isLate(arrival: change.arrival) {
+      try addMentions(keys.map(Self.lateKey), in: post, id: EventID(atLeast: change.arrival))
+    }
+  }
+
+  private func addMentions(_ keys: [String], in post: PostID, id: EventID) throws(DatabaseError) {
     for key in keys {
       mention.bind(keyOf: post)
       mention.bind(3, key)
-      mention.bind(4, change.event.isImported ? Self.imported : change.event.id)
+      mention.bind(4, id)
       try mention.run()
     }
   }

@@ -65,6 +65,7 @@ package struct SearchView {
   let rows: any SinkRows
   let search: Search
 
+  package var author: UserID? { search.author }
   package var hasWords: Bool { search.findsComments }
   /// Where the next window begins. Nil if this one reaches the oldest text.
   package var nextWindow: SearchPosition? {

@@ -14,7 +14,7 @@ struct ArrivalTables {
   ]
 
   static let indexes = """
-    CREATE INDEX arrival_recipient ON arrival(recipient, time) WHERE recipient IS NOT NULL;
+    CREATE INDEX arrival_recipient ON arrival(recipient, time, id) WHERE recipient IS NOT NULL;
     CREATE INDEX arrival_time ON arrival(time) WHERE imported = 0;
     CREATE INDEX mark_arrival_time ON mark_arrival(time);
     """
@@ -80,20 +80,22 @@ extension SocialReader {
 }
 
 extension TimelineView {
-  /// The late events that arrived after a time, by user and id: the newest `count` that notify a user, and those of
-  /// the `candidates`.
-  package func lateEvents(for user: UserID, or candidates: [PostID], after time: Int64, count: Int)
+  /// At least `count` of the late events that notify a user and arrived after `time`, by user and id.
+  package func lateEvents(for user: UserID, datedUntil date: Int64, after time: Int64, count: Int)
     throws(DatabaseError) -> [PostID]
   {
-    var found: [PostID] = []
-    let add: (Int, any ResultRow) -> Void = { if let event = $1.entry(0) { found.append(event) } }
-    let addressed = "SELECT user, id FROM arrival WHERE recipient = ?1 AND time > ?2 ORDER BY time DESC LIMIT ?3"
-    let named = "SELECT user, id FROM arrival WHERE user = ?1 AND id = ?2 AND time > ?3"
-    try rows.run([
-      LookUp(addressed, [[user, time, count]], isOwn: false, row: add),
-      LookUp(named, candidates.map { [$0.author, $0.id, time] }, isOwn: true, row: add),
-    ])
-    return found
+    let sql = """
+      SELECT user, id FROM arrival WHERE recipient = ?1 AND time > ?2 AND time <= ?3 AND id < ?4 ORDER BY time LIMIT ?5
+      """
+    // An event can be a week late, and a logical arrival time a week ahead.
+    let latest: Int64 = date + 2 * CommonLimits.memory
+    return try rows.all(sql, user, time, latest, EventID(atLeast: date + 1), count) { $0.entry(0) }
+  }
+
+  /// Those of these events that were late, and arrived after `time`.
+  package func lateEvents(among events: [PostID], after time: Int64) throws(DatabaseError) -> Set<PostID> {
+    let sql = "SELECT 1 FROM arrival WHERE user = ?1 AND id = ?2 AND time > ?3"
+    return Set(try rows.own(sql, each: events, { [$0.author, $0.id, time] }, read: { event, _ in event }))
   }
 
   /// At least the newest `count` acceptances of a user, without imported ones.

@@ -97,22 +97,32 @@ extension TimelineView {
   }
 
   /// Some users whose handles begin like a key, and some whose names have words that begin like both of two others.
-  package func users(handle key: String, words: (String, String)?, count: Int) throws(DatabaseError) -> Set<UserID> {
+  ///
+  /// Suspended users and those who block the viewer do not count toward `count`. Otherwise the people whom they displace
+  /// would reveal their names.
+  package func users(handle key: String, words: (String, String)?, for viewer: UserID?, count: Int)
+    throws(DatabaseError) -> (users: Set<UserID>, mayHaveMore: Bool)
+  {
     func range(_ start: String) -> [any QueryValue] { [start, start + "\u{10ffff}"] }
-    var users: Set<UserID> = []
-    let add: (Int, any ResultRow) -> Void = { users.insert($1.user(0)) }
-    let named = """
-      SELECT user FROM word w WHERE key >= ?1 AND key < ?2
-      AND EXISTS (SELECT 1 FROM word o WHERE o.user = w.user AND o.key >= ?3 AND o.key < ?4) ORDER BY key LIMIT ?5
+    // With a constant kind, PostgreSQL may read all blocks of the viewer to find one.
+    let matches = """
+      key >= ?4 AND key < ?5
+      AND (SELECT 1 FROM bond b WHERE b.user = c.user AND b.kind = ?2 AND b.target = ?1) IS NULL
+      AND (SELECT 1 FROM sanction s WHERE s.user = c.user AND s.kind = \(target: .user) AND s.holds = 1 LIMIT 1) IS NULL
       """
+    let handled = "SELECT user FROM profile c WHERE \(matches) ORDER BY key LIMIT ?3"
+    let named = """
+      SELECT user FROM word c WHERE EXISTS (SELECT 1 FROM word o WHERE o.user = c.user AND o.key >= ?6 AND o.key < ?7)
+      AND \(matches) ORDER BY key LIMIT ?3
+      """
+    let common: [any QueryValue] = [viewer ?? UserID.nobody, Bond.Kind.block.rawValue, count]
+    var users: [UserID] = []
+    let add: (Int, any ResultRow) -> Void = { users.append($1.user(0)) }
     try rows.run([
-      LookUp(
-        "SELECT user FROM profile WHERE key >= ?1 AND key < ?2 ORDER BY key LIMIT ?3", [range(key) + [count]],
-        isOwn: false,
-        row: add),
-      LookUp(named, words.map { [range($0.0) + range($0.1) + [count]] } ?? [], isOwn: false, row: add),
+      LookUp(handled, [common + range(key)], isOwn: false, row: add),
+      LookUp(named, words.map { [common + range($0.0) + range($0.1)] } ?? [], isOwn: false, row: add),
     ])
-    return users
+    return (Set(users), users.count >= count)
   }
 }
 
