@@ -27,4 +27,7 @@ extension PartitionCounts {
   public var areMany: Bool { self[.userActions] > 200 }
   /// Whether that is true of fetches already, which are far more frequent than other requests.
   public var makeFetchesCostly: Bool { self[.userActions] > 20 }
+  /// librdkafka refreshes without waiting for the last response, and sends these requests first. So a broker that
+  /// responds more slowly than this gets nothing else. `BrokerWatch` finds new leaders sooner, and backs off.
+  package var metadataRefreshMilliseconds: Int { areMany ? 3000 : 1000 }
 }

@@ -30,7 +30,7 @@ struct NotifierGroup: Sendable {
       settings: [
         ClientSetting("fetch.min.bytes", "262144"),
         ClientSetting("fetch.wait.max.ms", counts.areMany ? "100" : "50"),
-        ClientSetting("topic.metadata.refresh.interval.ms", counts.areMany ? "3000" : "300"),
+        ClientSetting("topic.metadata.refresh.interval.ms", "\(counts.metadataRefreshMilliseconds)"),
       ])
   }
 

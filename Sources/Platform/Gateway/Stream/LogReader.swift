@@ -27,9 +27,12 @@ final class LogReader {
   private static let pause: Int64 = 500_000_000
 
   private static func fewRequests(_ counts: PartitionCounts) -> [ClientSetting] {
-    guard counts.makeFetchesCostly else { return [] }
-    return [ClientSetting("fetch.min.bytes", "262144"), ClientSetting("fetch.wait.max.ms", counts.areMany ? "200" : "50")]
-      + (counts.areMany ? [ClientSetting("topic.metadata.refresh.interval.ms", "3000")] : [])
+    let refresh = ClientSetting("topic.metadata.refresh.interval.ms", "\(counts.metadataRefreshMilliseconds)")
+    guard counts.makeFetchesCostly else { return [refresh] }
+    return [
+      refresh, ClientSetting("fetch.min.bytes", "262144"),
+      ClientSetting("fetch.wait.max.ms", counts.areMany ? "200" : "50"),
+    ]
   }
 
   /// - Parameter position: the next offsets. If nil, `begin` asks for them.
