@@ -42,7 +42,7 @@ public struct ConsumerProcess: Sendable {
   private static func fewFetches(_ counts: PartitionCounts) -> [ClientSetting] {
     [
       ClientSetting("fetch.min.bytes", "262144"), ClientSetting("fetch.wait.max.ms", counts.makeFetchesCostly ? "100" : "30"),
-      ClientSetting("topic.metadata.refresh.interval.ms", counts.areMany ? "3000" : "300"),
+      ClientSetting("topic.metadata.refresh.interval.ms", "\(counts.metadataRefreshMilliseconds)"),
     ]
   }
 
@@ -113,6 +113,7 @@ public struct ConsumerProcess: Sendable {
     guard let database, let generation = membership.generation else {
       let writer = FileWriter(sink, counts: membership.counts, directory: directory)
       writer.retention = retention
+      writer.timelineRequirement = TimelineRequirement(in: directory)
       return writer
     }
     do throws(DatabaseError) {
@@ -147,6 +148,11 @@ public struct ConsumerProcess: Sendable {
     // A broker that does not answer must not hold up the other partitions.
     let logs = BrokerLogs(servers: bootstrapServers, timeouts: .init(recovery: .seconds(2)))
     let source = HistorySource(member, topics: sink.topics, logs: logs)
+    (writer as? FileWriter)?.refreshLog = { [topics = sink.topics] name in
+      guard let topic = topics.firstIndex(of: name.topic) else { return nil }
+      let place = GroupMember.Partition(topic: topic, partition: name.partition)
+      return try? source.ranges(of: [place], timeoutMilliseconds: 500)[place]
+    }
     let consumer = SinkConsumer(
       sink, counts: membership.counts, directory: directory, instance: instance, source: source, writer: writer,
       now: { MonotonicClock.nanoseconds }, say: say,

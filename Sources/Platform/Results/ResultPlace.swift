@@ -81,5 +81,11 @@ extension SocialReader {
   /// A reader for another thread. The two share the model for recommendations, which is large.
   package func another() -> SocialReader { SocialReader(store: place.store, modelMemory: modelMemory) }
 
+  /// Like `progress`, but also throws if the timeline's files are too incomplete to be read.
+  package func readableProgress(of sink: Sink) throws(DatabaseError) -> [PartitionName: Progress] {
+    if sink == .timeline { try (store as? FileStore)?.checkTimeline() }
+    return try progress(of: sink)
+  }
+
   public var place: ResultPlace { (store as? PostgresStore).map(ResultPlace.database) ?? .files(store.description) }
 }

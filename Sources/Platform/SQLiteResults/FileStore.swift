@@ -12,6 +12,7 @@ package final class FileStore: ResultStore {
 
   private let directory: String
   private let sinks: [Sink: Locked]
+  private let hasSeenRequirement = Mutex(false)
 
   package var description: String { directory }
 
@@ -30,7 +31,34 @@ package final class FileStore: ResultStore {
   package func read<Result: Sendable>(_ sink: Sink, _ body: (any SinkRows) throws(DatabaseError) -> Result)
     throws(DatabaseError) -> Result
   {
-    try files(sink, only: nil) { files throws(DatabaseError) in try body(FileRows(files: files)) }
+    // First, because the timeline may become complete, and get its marker, after the files were listed.
+    let needsAll = sink == .timeline && isTimelineRequired
+    return try files(sink, only: nil) { files throws(DatabaseError) in
+      guard !needsAll || Self.isComplete(files) else {
+        let message = "a partition is missing or corrupt. Reads resume when the timeline consumer has rebuilt it"
+        throw DatabaseError(code: 1, message: message, context: SinkDirectory(directory, sink).path)
+      }
+      return try body(FileRows(files: files))
+    }
+  }
+
+  /// Throws if reads of the timeline fail. Once this has found it complete, they require all its partitions.
+  package func checkTimeline() throws(DatabaseError) {
+    try read(.timeline) { _ in }
+    // A full disk must not stop reads.
+    if try files(.timeline, only: nil, { Self.isComplete($0) }) { try? TimelineRequirement(in: directory).set() }
+  }
+
+  private var isTimelineRequired: Bool {
+    hasSeenRequirement.withLock { hasSeen in
+      hasSeen = hasSeen || TimelineRequirement(in: directory).isSet
+      return hasSeen
+    }
+  }
+
+  private static func isComplete(_ files: [ResultFile]) -> Bool {
+    guard let first = files.first, first.partition.topic == .userActions else { return false }
+    return files.count { $0.partition.topic == .userActions } >= first.partitions
   }
 
   package func progress(of sink: Sink, only partitions: Set<PartitionName>?) throws(DatabaseError)

@@ -23,6 +23,9 @@ public final class FileWriter: ResultWriter {
   public var compactedTopics: Set<SocialTopic> = []
   /// Only for the notifications. Set it before the first claim.
   package var retention: NotificationRetention?
+  package var timelineRequirement: TimelineRequirement?
+  /// Asks the brokers again for a partition's offsets. Nil if they do not respond.
+  package var refreshLog: ((PartitionName) -> Range<Int64>?)?
   /// Called between any two steps, so that tests can simulate a crash there.
   package var onStep: (() -> Void)?
 
@@ -38,7 +41,8 @@ public final class FileWriter: ResultWriter {
       do throws(SinkError) {
         files[partition] = try PartitionFile.claim(
           sink, of: partition, counts: counts, log: log, in: directory,
-          isCompacted: compactedTopics.contains(partition.topic))
+          rebuild: false, isCompacted: compactedTopics.contains(partition.topic),
+          refreshLog: { if let refreshLog { refreshLog(partition) } else { log } })
         files[partition]?.onStep = onStep
         files[partition]?.retention = retention
       } catch { failures[partition] = error }
@@ -59,9 +63,12 @@ public final class FileWriter: ResultWriter {
     let isLarge = sink == .searchIndex && jobs.reduce(0) { $0 + $1.records.count } >= Self.largeBatch && onStep == nil
     let rest = Mutex(jobs)
     let outcomes = Mutex(records.mapValues { _ in Result<WriteOutcome, DatabaseError>.success(.fenced) })
-    runOnThreads(isLarge ? min(3, jobs.count) : 1) {
+    runOnThreads(isLarge ? min(3, jobs.count) : 1) { [timelineRequirement] in
       while let job = rest.withLock({ $0.popLast() }) {
-        let outcome = Result { () throws(DatabaseError) in try job.file.apply(job.records) }
+        let outcome = Result { () throws(DatabaseError) in
+          try timelineRequirement?.set(ifReplaying: job.records)
+          return try job.file.apply(job.records)
+        }
         outcomes.withLock { $0[job.file.partition] = outcome }
       }
     }

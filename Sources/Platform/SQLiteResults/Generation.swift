@@ -1,4 +1,5 @@
 import Database
+import Libc
 import Sinks
 import Social
 
@@ -33,12 +34,21 @@ struct Generation {
     try connection.execute("PRAGMA synchronous = NORMAL")
   }
 
+  /// Makes the last commit survive a power loss. SQLite has no locks on the WAL file, so closing it releases none.
+  func sync() {
+    let descriptor = Libc.open(connection.path + "-wal", O_RDONLY | O_CLOEXEC)
+    guard descriptor >= 0 else { return }
+    fsync(descriptor)
+    close(descriptor)
+  }
+
   /// Like `claim`, but deletes a damaged file, because the log still has all its data.
   static func claimSound(
-    _ sink: Sink, _ partition: PartitionName, _ counts: PartitionCounts, _ log: Range<Int64>, _ folder: SinkDirectory
+    _ sink: Sink, _ partition: PartitionName, _ counts: PartitionCounts, _ log: inout Range<Int64>,
+    _ folder: SinkDirectory, _ refreshLog: () -> Range<Int64>?
   ) throws(DatabaseError) -> Generation? {
     do throws(DatabaseError) {
-      return try claim(sink, partition, counts, log, folder)
+      return try claim(sink, partition, counts, &log, folder, refreshLog)
     } catch {
       guard error.isCorrupt, let damaged = try folder.generations(of: partition).first else { throw error }
       folder.remove(partition, generation: damaged)
@@ -51,7 +61,8 @@ struct Generation {
   /// Opens the newest generation, or creates the first one. After this, no other process can write to it. Nil if
   /// another process started a newer one at the same time; then try again.
   private static func claim(
-    _ sink: Sink, _ partition: PartitionName, _ counts: PartitionCounts, _ log: Range<Int64>, _ folder: SinkDirectory
+    _ sink: Sink, _ partition: PartitionName, _ counts: PartitionCounts, _ log: inout Range<Int64>,
+    _ folder: SinkDirectory, _ refreshLog: () -> Range<Int64>?
   )
     throws(DatabaseError) -> Generation?
   {
@@ -61,7 +72,15 @@ struct Generation {
     try Migration.run(on: connection, sink, partition, folder)
     try Migration.addTables(connection)
     let cursor = try connection.transaction { () throws(DatabaseError) in
-      try take(connection, sink, counts[partition.topic], log)
+      // The former owner may have written since the log's end was asked. A rebuild up to that end would undo its writes.
+      if let found = try Cursor.read(connection), max(found.next, found.target) > log.upperBound {
+        guard let current = refreshLog() else {
+          throw DatabaseError(
+            code: 1, message: "the brokers did not confirm the log end offset", context: connection.path)
+        }
+        log = current
+      }
+      return try take(connection, sink, counts[partition.topic], log)
     }
     try beginSyncs(of: connection)
     guard try folder.generations(of: partition).first == number else { return nil }

@@ -55,12 +55,25 @@ public final class PartitionFile {
     _ sink: Sink, of partition: PartitionName, counts: PartitionCounts, log: Range<Int64>, in directory: String,
     rebuild: Bool = false, isCompacted: Bool = false
   ) throws(SinkError) -> PartitionFile {
+    try claim(
+      sink, of: partition, counts: counts, log: log, in: directory, rebuild: rebuild, isCompacted: isCompacted,
+      refreshLog: { log })
+  }
+
+  /// `refreshLog` is asked for the current offsets if the results are ahead of `log`.
+  static func claim(
+    _ sink: Sink, of partition: PartitionName, counts: PartitionCounts, log: Range<Int64>, in directory: String,
+    rebuild: Bool, isCompacted: Bool, refreshLog: () -> Range<Int64>?
+  ) throws(SinkError) -> PartitionFile {
+    var log = log
     let folder = SinkDirectory(directory, sink)
     folder.create()
     let partitionsBefore: Int64
     do throws(DatabaseError) {
       while true {
-        guard var generation = try Generation.claimSound(sink, partition, counts, log, folder) else { continue }
+        guard var generation = try Generation.claimSound(sink, partition, counts, &log, folder, refreshLog) else {
+          continue
+        }
         var isFitting = try generation.fits(sink, log, isCompacted: isCompacted)
         if flaw("results are not compared with their log") { isFitting = true }
         if rebuild || !isFitting {
@@ -231,6 +244,7 @@ public final class PartitionFile {
       onStep?()
       try connection.commit()
       generation.cursor = cursor
+      if sink == .timeline, cursor.isReady, tables.takeRestriction() { generation.sync() }
       if becomesReady { removeOlder() }
       onStep?()
       return true

@@ -32,6 +32,7 @@ final class PartitionTables: CommonTables {
   private var expired: [String: Int64] = [:]
   /// Deleted accounts, as in the table `gone`.
   private var gone: Set<UserID> = []
+  private var hasRestriction = false
 
   init(
     _ connection: Connection, _ sink: Sink, _ partition: PartitionName, _ counts: PartitionCounts, _ cursor: Cursor
@@ -67,8 +68,12 @@ final class PartitionTables: CommonTables {
     if clock.milliseconds / 60_000 > lastMinute { try expire() }
     let finding = check.check(record)
     if finding.isLock { try FileSeal.apply(to: connection, of: check.sink) }
+    hasRestriction = hasRestriction || finding.isRestriction
     try apply(finding, of: record, to: check.sink, tables)
   }
+
+  /// Whether a block, deletion or the like was applied since the last call.
+  func takeRestriction() -> Bool { exchange(&hasRestriction, with: false) }
 
   /// Must be called before the transaction is committed.
   func flush() throws(DatabaseError) {

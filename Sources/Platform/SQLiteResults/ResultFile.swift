@@ -95,7 +95,8 @@ final class ResultFiles: @unchecked Sendable {
     guard present == nil || present != stamp else { return }
     let found = try folder.generations()
     for (partition, generations) in found {
-      for generation in generations {
+      // The newest one may become ready and delete the others meanwhile, so it gets a second try.
+      for generation in generations + generations.dropLast().prefix(1) {
         if let file = open[partition], file.generation == generation,
           file.inode == folder.inode(partition, generation: generation)
         {

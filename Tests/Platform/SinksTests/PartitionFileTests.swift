@@ -44,6 +44,17 @@ private func found(_ folder: TemporaryFolder) throws -> Int {
   #expect(try found(folder) == 3)
 }
 
+@Test func anOutdatedLogEndStartsNoRebuild() throws {
+  let folder = TemporaryFolder()
+  #expect(try claim(folder, log: 0..<0).apply([post(0), post(1)]) == .applied)
+  let writer = FileWriter(.searchIndex, counts: one, directory: folder.path)
+  writer.refreshLog = { _ in nil }
+  #expect(writer.claim([partition: 0..<1]).count == 1)
+  writer.refreshLog = { _ in 0..<2 }
+  #expect(writer.claim([partition: 0..<1]).isEmpty)
+  #expect(writer.offsets(of: partition)?.next == 2)
+}
+
 @Test func resultsStayIfCompactionHasRemovedTheirLastRecord() throws {
   let folder = TemporaryFolder()
   #expect(try claim(folder, log: 0..<0).apply([post(0), post(1)]) == .applied)

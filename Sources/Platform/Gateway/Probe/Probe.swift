@@ -107,7 +107,7 @@ final class Probe {
     let (reader, database, totals) = (reader, database, asides.totals)
     loop.offload {
       let readings = Sink.allCases.map { sink in
-        let progress = try? reader.progress(of: sink)
+        let progress = try? reader.readableProgress(of: sink)
         let grown = progress?.first { $0.value.asides > totals[sink]?[$0.key] ?? 0 }?.key
         return Reading(
           sink: sink, progress: progress, aside: grown.flatMap { try? reader.newestAside(of: sink, in: $0) },

@@ -14,6 +14,15 @@ package struct RecordCheck {
 
     /// Whether it makes an account private.
     package var isLock: Bool { if case .event(let change) = self { change.event.type == .lock } else { false } }
+
+    /// Whether it takes access to content away from somebody.
+    package var isRestriction: Bool {
+      guard case .event(let change) = self else { return false }
+      return switch change.event.action {
+      case .block, .lock, .removeFollower, .limitReplies, .delete, .edit, .deleteAccount, .hide, .rule: true
+      default: false
+      }
+    }
   }
 
   /// What a record is for all sinks.
