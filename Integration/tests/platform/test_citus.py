@@ -5,13 +5,17 @@ STREAMSOCIAL_TEST_WORKERS   a program that takes `kill` or `start`, and a worker
                             ends with the tests
 """
 
+import contextlib
 import os
 import secrets
 import subprocess
+import urllib.parse
 
 import pytest
 
+from support.faults.relay import Relay
 from support.platform import society
+from support.platform.platform_processes import Gateway
 from support.ports import free_port
 from support.services.postgres import Machine
 from support.waiting import until
@@ -111,6 +115,38 @@ def test_a_restarted_worker_serves_only_when_it_has_all_blocks(machines):
     finally:
         citus.ok("resume", "timeline")
     until(lambda: posts() == 0, 120, "the block is in effect")
+
+
+class RestartingRelay(Relay):
+    """Restarts `worker` once, before it passes on a query about the user `tripwire`."""
+
+    worker = None
+
+    def _copy(self, source, sink):
+        with contextlib.suppress(OSError):
+            while data := source.recv(65536):
+                if self.worker and b"tripwire" in data:
+                    worker, self.worker = self.worker, None
+                    for verb in ("kill", "start"):
+                        subprocess.run([WORKERS, verb, worker], check=True)
+                sink.sendall(data)
+
+
+@pytest.mark.skipif(not WORKERS, reason="no program can kill a worker")
+def test_a_request_fails_if_its_worker_is_replaced_after_the_check(machines, tmp_path, monkeypatch):
+    _, citus = machines
+    citus.verify()
+    monkeypatch.setenv("STREAMSOCIAL_TOPIC_PREFIX", PREFIX)
+    port, path = urllib.parse.urlsplit(DATABASE).port, "/v1/users/tripwire/timeline"
+    with contextlib.ExitStack() as stack:
+        relay = stack.enter_context(contextlib.closing(RestartingRelay(free_port(), port)))
+        gateway = Gateway(citus.brokers, tmp_path, "--database", DATABASE.replace(f":{port}", f":{relay.port}"))
+        stack.callback(gateway.kill)
+        until(lambda: gateway.ask("GET", path)[0] == 200, 60, "the gateway serves")
+        (relay.worker,) = workers("timeline")
+        status = gateway.ask("GET", path)[0]
+        assert (relay.worker, status) == (None, 503)
+        until(lambda: gateway.ask("GET", path)[0] == 200, 60, "the gateway serves again")
 
 
 @pytest.fixture

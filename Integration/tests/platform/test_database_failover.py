@@ -136,6 +136,27 @@ def test_a_former_primary_is_rejected(site, old_primary):
     site.expect_rejection("primary")
 
 
+@pytest.mark.parametrize("has_brokers", [True, False])
+def test_a_gateway_that_reaches_only_an_unfenced_old_primary_rejects_it(site, has_brokers):
+    site.gateway.kill()
+    site.gateway.words[-1] = address(site.primary.port, free_port())
+    site.gateway.start()
+    until(lambda: posts(site.gateway) == 1, 60, "the gateway serves")
+    site.gateway.process.send_signal(signal.SIGSTOP)
+    site.consumer.end()
+    site.standby.promote()
+    site.consumer.words += ["--database", address(site.standby.port)]
+    site.consumer.start()
+    site.block()
+    if not has_brokers:
+        site.cluster.kill(1)
+    site.gateway.process.send_signal(signal.SIGCONT)
+    complaint = "only one primary runs" if has_brokers else "Check the brokers"
+    until(lambda: posts(site.gateway) is None and complaint in site.gateway.log.read_text(), 40, "reads are rejected")
+    until(lambda: site.gateway.ask("GET", "/health/readable")[0] == 503, 60, "the load balancer is told")
+    assert posts(site.gateway) is None
+
+
 def test_an_address_that_moves_unnoticed_leads_to_no_stale_read(site):
     site.block()
     site.consumer.end()

@@ -43,6 +43,7 @@ final class GatewayService: @unchecked Sendable {
   private var deletionSearch: Task<Void, Never>?
   private let failoverFloor = FailoverFloor()
   private var failoverWatch: Task<Void, Never>?
+  private var commitWatch: Task<Void, Never>?
   /// Stream requests that arrived before the log was read. They wait, because after an error browsers do not reconnect.
   private var early: [(HTTPRequest, HTTPResponder)] = []
   /// The reason why there is no intake yet.
@@ -123,6 +124,9 @@ final class GatewayService: @unchecked Sendable {
       failoverWatch = Task.detached { [failoverFloor, servers = bootstrapServers] in
         var search = FloorSearch(servers: servers, counts: counts)
         await failoverFloor.serve { try await search.floor(from: $0) }
+      }
+      if let store = reader.place.database {
+        commitWatch = Task.detached { [servers = bootstrapServers] in await CommitWatch(servers: servers, store: store).run() }
       }
       guard servesStreams else { return doWithoutLog() }
       serveLogEnds(counts)
@@ -228,6 +232,7 @@ final class GatewayService: @unchecked Sendable {
       saveUpgrade?.cancel()
       logEnds?.cancel()
       failoverWatch?.cancel()
+      commitWatch?.cancel()
       answers.close()
       loop.stop()
       done()

@@ -7,7 +7,8 @@ import Synchronization
 /// Keeps a server that lacks commits from undoing blocks, locks and deletions.
 ///
 /// A server may answer a read only if it has every such event that was in the log when the read began. A primary must
-/// pass this check only once after each start, because later events take effect there first. It is then *verified*.
+/// pass this check only once after each start, because later events take effect there first. It is then *verified*,
+/// except while `SplitBrainCheck` suspects it.
 extension PostgresStore {
   struct Failover {
     /// Nil unless the check is enforced.
@@ -16,6 +17,10 @@ extension PostgresStore {
     /// primary since.
     var primary: String?
     var isVerifying = false
+    var splitBrain = SplitBrainCheck()
+    var suspectsSplitBrain = false
+    /// Nil until it is known.
+    var hasCitus: Bool?
   }
 
   private static let requestStart = TaskLocal<ContinuousClock.Instant?>(wrappedValue: nil)
@@ -41,7 +46,7 @@ extension PostgresStore {
     guard let floor = failover.withLock({ $0.floor }) else { return }
     let start = Self.requestStart.get() ?? .now
     if let checkedAt = server.checkedAt, checkedAt >= start { return }
-    if pool.hasPrimary {
+    if pool.hasPrimary, !failover.withLock({ $0.suspectsSplitBrain }) {
       if isVerified(server) {
         server.checkedAt = start
         return
@@ -56,7 +61,7 @@ extension PostgresStore {
     if !cursors.reaches(required), try timelineCursors(on: server)?.reaches(required) != true {
       throw .away(
         pool.hasPrimary
-          ? "the primary lacks recent blocks or deletions. Reads resume when the timeline consumer has applied them"
+          ? "the primary lacks recent blocks or deletions. Reads resume when the timeline consumer has applied them. Check that only one primary runs"
           : "the primary is unavailable, and the standby lacks recent blocks or deletions. Restart the primary, or promote a standby"
       )
     }
@@ -69,6 +74,52 @@ extension PostgresStore {
     var cursors = CursorCache(timeline)
     _ = try cursors.refresh(from: server)
     return cursors
+  }
+
+  /// Throws if the timeline's Citus worker was replaced during `body`. The connection to the coordinator survives that,
+  /// so later statements would reach a server that nobody has checked.
+  func onOneWorker<Value>(of generation: PostgresGeneration, _ body: () throws(DatabaseError) -> Value)
+    throws(DatabaseError) -> Value
+  {
+    guard generation.sink == .timeline, failover.withLock({ $0.floor != nil }), try usesCitus() else {
+      return try body()
+    }
+    func startTime() throws(DatabaseError) -> String {
+      let sql = "SELECT extract(epoch FROM pg_postmaster_start_time())::text FROM \(generation.schema).turn"
+      return try pool.with { server throws(DatabaseError) in try server.run(sql).text(0) }
+    }
+    let before = try startTime()
+    let value = try Self.asOneRequest { Result(catching: body) }.get()
+    guard try startTime() == before else { throw .away("a worker failed over during the request") }
+    return value
+  }
+
+  private func usesCitus() throws(DatabaseError) -> Bool {
+    if let known = failover.withLock({ $0.hasCitus }) { return known }
+    let found = try pool.with { server throws(DatabaseError) in try Self.hasCitus(server) }
+    failover.withLock { $0.hasCitus = found }
+    return found
+  }
+
+  // MARK: - Two primaries
+
+  /// Nil before the first `checkForSplitBrain`.
+  package var timelineGroup: String? { failover.withLock { $0.splitBrain.group } }
+
+  package func noteCommitted(_ offsets: FailoverFloor.Offsets, of group: String) {
+    failover.withLock { $0.splitBrain.note(offsets, of: group) }
+  }
+
+  /// Call it every second, with the current generations.
+  package func checkForSplitBrain(_ generations: [PostgresGeneration]) throws(DatabaseError) {
+    guard let timeline = generations.current(.timeline) else { return }
+    let check: SplitBrainCheck = failover.withLock { state in
+      state.splitBrain.group = timeline.group
+      return state.splitBrain
+    }
+    let candidates: Int = pool.roles.count { if case .standby = $0 { false } else { true } }
+    let isSuspected = check.suspects(try readCursors(of: timeline), othersAreStandbys: candidates <= 1)
+    failover.withLock { $0.suspectsSplitBrain = isSuspected }
   }
 
   // MARK: - Verified primaries

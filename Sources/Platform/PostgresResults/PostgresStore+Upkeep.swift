@@ -95,7 +95,7 @@ extension PostgresStore {
     }
     for old in all.dropLast() {
       try change { server throws(DatabaseError) in
-        // Gateways need a moment to notice the new one, and those of an older release can only read the old one.
+        // Running requests may still use the old one, and gateways of an older release can read no other.
         let unused = try server.run(
           """
           SELECT FROM \(catalog).generation WHERE \(old.condition)
@@ -105,30 +105,6 @@ extension PostgresStore {
           """)
         if unused.count == 1 { try drop(old, server) }
       }
-    }
-  }
-
-  /// The old generation has moved on meanwhile. So the targets are raised to it, until they are reached at once.
-  private func makeReady(_ new: PostgresGeneration, replacing old: PostgresGeneration?) throws(DatabaseError) {
-    try change { server throws(DatabaseError) in
-      let old = try old.flatMap { old throws(DatabaseError) in try hasTables(old, server) ? old : nil }
-      let isClose = old == nil ? "TRUE" : "raised > now() - interval '1.5s'"
-      // The schemas may be on different servers, so no statement names two.
-      if try server.run("SELECT 1 FROM \(new.schema).cursor WHERE next < target LIMIT 1").count == 0 {
-        let switched = try server.run(
-          "UPDATE \(catalog).generation SET ready = coalesce(ready, now()) WHERE \(new.condition) AND \(isClose) RETURNING 1"
-        )
-        if switched.count > 0 { return try hideReadiness(server) }
-      }
-      guard let old else { return }
-      let reached = try server.run("SELECT partition, next FROM \(old.schema).cursor WHERE NOT stopped")
-      try server.execute("UPDATE \(new.schema).turn SET n = n + 1")
-      try server.run(
-        """
-        UPDATE \(new.schema).cursor c SET target = o.next FROM unnest($1::bigint[], $2::bigint[]) AS o(partition, next)
-        WHERE c.partition = o.partition AND c.target < o.next
-        """, PostgresArray(reached.all { $0.integer(0) }).bytes, PostgresArray(reached.all { $0.integer(1) }).bytes)
-      try server.execute("UPDATE \(catalog).generation SET raised = now() WHERE \(new.condition)")
     }
   }
 

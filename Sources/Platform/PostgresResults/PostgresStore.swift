@@ -9,10 +9,18 @@ import Synchronization
 /// One schema has what the platform has once, and each generation of a sink has a schema of its own, which all
 /// partitions share. Calls block. They fail at once while no server answers.
 public final class PostgresStore: Sendable, CustomStringConvertible {
+  private struct KnownGenerations {
+    var all: [PostgresGeneration]
+    var epoch: Int
+    var askedAt: ContinuousClock.Instant
+    /// When their tables were last checked for a migration.
+    var checkedAt: ContinuousClock.Instant
+  }
+
   public let pool: PostgresPool
   /// The prefix of the platform's topics. Each has its own schemas.
   let prefix: String
-  private let known = Mutex<(generations: [PostgresGeneration], epoch: Int, until: ContinuousClock.Instant)?>(nil)
+  private let known = Mutex<KnownGenerations?>(nil)
   private let cursors = Mutex<[Sink: (cache: CursorCache, epoch: Int)]>([:])
   let failover = Mutex(Failover())
   let router = Mutex(ReplicaRouter())
@@ -37,17 +45,18 @@ public final class PostgresStore: Sendable, CustomStringConvertible {
 
   func readyGenerations() throws(DatabaseError) -> [PostgresGeneration] {
     if let session = ReplicaSession.current.get() { return session.generations }
-    let epoch = pool.epoch
-    var all = known.withLock { $0.flatMap { $0.epoch == epoch && $0.until > .now ? $0.generations : nil } }
-    if all == nil {
-      let found = try generations()
-      for generation in found where generation.isReady { try addTables(to: generation) }
-      // An old generation is kept for longer than this.
-      let isWhole = Set(found.filter(\.isReady).map(\.sink)).count == Sink.allCases.count
-      known.withLock { $0 = (found, epoch, .now + .milliseconds(isWhole ? 500 : 0)) }
-      all = found
-    }
-    return (all ?? []).filter(\.isReady)
+    let (epoch, now) = (pool.epoch, ContinuousClock.now)
+    let oldest: ContinuousClock.Instant = now - .microseconds(Self.generationCacheMicroseconds)
+    let last = known.withLock { $0.flatMap { $0.epoch == epoch && $0.checkedAt > oldest ? $0 : nil } }
+    // A generation under construction can become ready at any moment. See `makeReady`.
+    if let last, last.askedAt > oldest, last.all.allSatisfy(\.isReady) { return last.all }
+    let found = try generations()
+    let ready = found.filter(\.isReady)
+    guard found != last?.all else { return ready }
+    for generation in ready { try addTables(to: generation) }
+    let isWhole = Set(ready.map(\.sink)).count == Sink.allCases.count
+    known.withLock { $0 = isWhole ? KnownGenerations(all: found, epoch: epoch, askedAt: now, checkedAt: .now) : nil }
+    return ready
   }
 }
 
@@ -134,7 +143,11 @@ extension PostgresStore: ResultStore {
   package func read<Result: Sendable>(_ sink: Sink, _ body: (any SinkRows) throws(DatabaseError) -> Result)
     throws(DatabaseError) -> Result
   {
-    if let generation = try current(sink) { return try body(Tables(store: self, generation: generation)) }
+    if let generation = try current(sink) {
+      return try onOneWorker(of: generation) { () throws(DatabaseError) in
+        try body(Tables(store: self, generation: generation))
+      }
+    }
     // Without other results, answers are only incomplete. Without the timeline's, blocks would not hold.
     guard sink != .timeline else { throw DatabaseError(state: "55000", "the timeline's results are being built") }
     return try body(NoRows())

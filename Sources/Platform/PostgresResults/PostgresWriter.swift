@@ -25,7 +25,7 @@ public final class PostgresWriter: ResultWriter {
   }
 
   /// `cursor.turn` is that of the row's last change. `tries` counts the claims since the last write. A partition is
-  /// `stopped` if its log is not the one from which the results were made. See also `Cursor`.
+  /// `stopped` if its log is not the one from which the results were made, and after a cutover. See also `Cursor`.
   static let schema = """
     CREATE TABLE turn(n bigint NOT NULL);
     ALTER TABLE turn REPLICA IDENTITY FULL;

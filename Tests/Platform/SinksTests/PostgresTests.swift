@@ -40,7 +40,6 @@ import Testing
   }
   #expect(try advance() == [true, false] && advance() == [true, false] && world.timeline(1) == ["old"])
   _ = writer.apply([partitions[1]: world.log.read(partitions[1], from: 0, limit: 9)])
-  _ = try advance()
   #expect(try advance() == [true, true])
   // The old tables stay while a process of their release runs.
   try server.execute(
@@ -53,6 +52,28 @@ import Testing
   #expect(throws: SinkError.newerTables) {
     try store.prepare(.timeline, counts: MemoryLog.counts, cluster: "test", mayBegin: true)
   }
+}
+
+@Test func aRebuiltGenerationServesOnlyWithAllEventsOfTheOldOneWhichThenStops() throws {
+  let world = try World(.database)
+  let store = try #require(world.database)
+  try world.add(1, .post(text: "first"))
+  let old = try store.generations(of: .timeline)[0]
+  try store.rebuild(after: old)
+  let writer = try PostgresWriter(store.generations(of: .timeline)[1], in: store)
+  let partitions = [0, 1].map { PartitionName(.userActions, $0) }
+  #expect(writer.claim(Dictionary(uniqueKeysWithValues: partitions.map { ($0, world.log.range($0)) })).isEmpty)
+  func isReady(after records: [LogRecord]) throws -> Bool {
+    _ = writer.apply([partitions[1]: records])
+    try store.advance(store.generations(of: .timeline))
+    return try store.generations(of: .timeline)[1].isReady
+  }
+  #expect(try !isReady(after: []))
+  let first = world.log.read(partitions[1], from: 0, limit: 9)
+  try world.add(1, .post(text: "second"))
+  #expect(try !isReady(after: first))
+  #expect(try isReady(after: world.log.read(partitions[1], from: 0, limit: 9)))
+  #expect(try PostgresWriter(old, in: store).claim([partitions[1]: world.log.range(partitions[1])]).count == 1)
 }
 
 /// Late posts make the slices overlap, and the frequent word keeps the others out of the newest posts.

@@ -25,6 +25,7 @@ struct DatabaseWatch: Sendable {
     let hasReported = (try? store.report(part: PlatformMember.gateway, name: name)) != nil
     watch.members = hasReported ? (try? store.members()) ?? [] : []
     guard let generations = try? store.generations() else { return watch }
+    try? store.checkForSplitBrain(generations)
     // Reads fail until the tables of an earlier release are migrated, so one must have succeeded.
     watch.hasTimeline =
       generations.contains { $0.sink == .timeline && $0.isReady } && store.hasCurrentServer()

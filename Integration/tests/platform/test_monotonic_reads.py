@@ -1,0 +1,137 @@
+"""Neither a rebuild, a lost file nor a power loss takes back what readers have seen."""
+
+import contextlib
+import itertools
+import json
+import subprocess
+import time
+
+import confluent_kafka
+import pytest
+
+from support.faults.power import CuttableDisk
+from support.platform.gateway import post
+from support.platform.platform_processes import Consumer, Gateway
+from support.ports import free_port
+from support.processes import Family
+from support.services.postgres import Machine, Postgres, address
+from support.waiting import until
+
+pytestmark = pytest.mark.long
+SLOW_GENERATION = """
+CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.4); RETURN NEW; END';
+CREATE TRIGGER slow BEFORE UPDATE OF tail ON streamsocial_timeline_2.cursor EXECUTE FUNCTION slow()
+"""
+
+
+@pytest.fixture
+def broker(start_cluster):
+    return start_cluster(brokers=1)
+
+
+@pytest.fixture
+def stack(broker):
+    with contextlib.ExitStack() as stack:
+        yield stack
+
+
+def own(stack, process):
+    stack.callback(process.kill)
+    return process
+
+
+def texts(gateway, path="users/2/posts?as=1"):
+    status, _, answer = gateway.ask("GET", f"/v1/{path}")
+    return None if status == 503 else [one["text"] for one in answer.get("posts", [])]
+
+
+def block_an_author(gateway):
+    """The block and the post are in different partitions."""
+    gateway.post(post(2, "rain"))
+    until(lambda: texts(gateway) == ["rain"], 60, "the post is shown")
+    gateway.post({"type": "block", "user_id": 1, "target_id": 2})
+    until(lambda: texts(gateway) == [], 60, "the block is in effect")
+
+
+def test_no_gateway_goes_back_when_a_slow_generation_takes_over(broker, stack, monkeypatch):
+    server = stack.enter_context(contextlib.closing(Postgres(free_port())))
+    monkeypatch.setenv("STREAMSOCIAL_DATABASE", address(server.port))
+    consumer = own(stack, Consumer("timeline", broker, broker.directory))
+    # Gateways cache the generations only if all consumers have one.
+    for name in ("notifications", "search-index", "analytics", "recommendations"):
+        own(stack, Consumer(name, broker, broker.directory))
+    gateways = [own(stack, Gateway(broker.bootstrap, broker.directory)) for _ in range(2)]
+    gateways[0].post(post(2, "0"))
+    until(lambda: all(map(texts, gateways)), 60, "the gateways serve")
+    consumer.end()
+    Machine(broker.directory, 0, broker.bootstrap, address(server.port)).ok(
+        "rebuild", "timeline", "-b", broker.bootstrap
+    )
+    server.sql(SLOW_GENERATION)
+    consumer.start()
+    numbers, seen = itertools.count(1), [0]
+
+    def old_generation_is_gone():
+        for gateway in gateways * 10:
+            gateways[0].post(post(2, str(next(numbers))))
+            seen.append(int(texts(gateway, "users/2/posts?limit=1")[0]))
+            assert seen[-1] >= seen[-2]
+        return server.sql("SELECT to_regnamespace('streamsocial_timeline_1')") == ""
+
+    until(old_generation_is_gone, 120, "the rebuild ends", every=0)
+
+
+def test_reads_fail_until_a_corrupt_partition_of_the_timeline_is_rebuilt(broker, stack):
+    consumer = own(stack, Consumer("timeline", broker, broker.directory))
+    gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
+    block_an_author(gateway)
+    folder = broker.directory / "platform"
+    until((folder / "timeline-required").exists, 60, "the gateway has seen the whole timeline")
+    gateway.kill()
+    consumer.end()
+    for file in folder.glob("timeline/user-actions-1.*"):
+        file.write_bytes(b"Z" * 8192)
+    gateway.start()
+    assert texts(gateway) is None
+    until(lambda: gateway.ask("GET", "/health/readable")[0] == 503, 60, "the load balancer is told")
+    consumer.start()
+    until(lambda: texts(gateway) is not None, 60, "the partition is rebuilt")
+    assert texts(gateway) == []
+
+
+def test_a_search_of_a_restored_log_waits_for_the_timeline(broker, stack):
+    gateway = own(stack, Gateway(broker.bootstrap, broker.directory, "--create-topics"))
+    gateway.kill()
+    yesterday = int(time.time() - 86_400) * 1000
+    prefix = f"{yesterday >> 16:08x}-{yesterday & 0xFFFF:04x}-7000-8000-00000000000"
+    producer = confluent_kafka.Producer({"bootstrap.servers": broker.bootstrap})
+    for user, event in enumerate([{"type": "block", "user_id": 1, "target_id": 2}, post(2, "rain")], 1):
+        value = json.dumps(event | {"id": f"{prefix}{user}"})
+        producer.produce("user-actions", value, partition=user, timestamp=yesterday)
+    assert producer.flush(60) == 0
+    gateway.start()
+    own(stack, Consumer("search-index", broker, broker.directory))
+    until(lambda: texts(gateway, "search?q=rain&as=1") != [], 60, "the search index has read the log")
+    assert texts(gateway, "search?q=rain&as=1") is None
+    own(stack, Consumer("timeline", broker, broker.directory))
+    until(lambda: texts(gateway, "search?q=rain&as=3") == ["rain"], 60, "the timeline is built")
+    assert texts(gateway, "search?q=rain&as=1") == []
+
+
+def test_a_block_survives_a_power_loss(broker, stack, tmp_path, monkeypatch):
+    disk = stack.enter_context(CuttableDisk(tmp_path / "disk"))
+    family = Family()
+    for name, value in family.mark.items():
+        monkeypatch.setenv(name, value)
+    own(stack, Consumer("timeline", broker, disk.place))
+    gateway = own(stack, Gateway(broker.bootstrap, disk.place))
+    gateway.post(post(2, "rain"))
+    until(lambda: texts(gateway) == ["rain"], 60, "the post is shown")
+    until(lambda: gateway.get("/v1/users/1/timeline")["behind_ms"] == 0, 60, "the timeline is complete")
+    subprocess.run(["sync", "--file-system", disk.place], check=True)
+    # The second transaction begins after the first one's fsync.
+    for event in ({"type": "block", "user_id": 1, "target_id": 2}, post(1, "later")):
+        assert texts(gateway, f"users/2/posts?as=1&after={gateway.post(event)['at']}") == []
+    disk.cut_power(family)
+    gateway.start()
+    assert texts(gateway) == []
