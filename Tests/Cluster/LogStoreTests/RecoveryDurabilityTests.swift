@@ -109,6 +109,27 @@ private func quarantined(_ words: [String], on bench: JournalBench) throws -> [S
   #expect(try quarantined(["journaled"], on: bench).isEmpty == isDeleted)
 }
 
+@Test(arguments: [true, false], [0, 2000] as [Int64])
+func aMissingLogIsSuspectedUnlessItWasDeleted(isDeleted: Bool, millisecondsUntilCrash: Int64) throws {
+  let bench = try JournalBench()
+  let name = TopicPartition("posts", PartitionID(0))
+  try bench.makeLog().add("one")
+  bench.store.noteHighWatermark(Offset(1), of: name)
+  bench.stop()
+  try bench.start()
+  bench.run(milliseconds: 200)
+  let log = try #require(bench.foundLog())
+  if isDeleted { bench.store.remove(log, id: TopicIDPartition(postsID, name.partition), name: name) }
+  bench.run(milliseconds: millisecondsUntilCrash)
+  if !isDeleted { try bench.directory.removeFolder(named: "posts-0") }
+
+  for _ in 1...2 {
+    try bench.start()
+    #expect(bench.store.losses.isSuspected(name) != isDeleted)
+    #expect(bench.store.shortenedLogs.isEmpty == isDeleted)
+  }
+}
+
 /// NFS cannot remove a folder while a deleted file in it is open.
 @Test func aCleanStopClosesTheJournalFiles() throws {
   let bench = try JournalBench()

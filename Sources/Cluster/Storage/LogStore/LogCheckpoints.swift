@@ -114,6 +114,17 @@ package final class LogCheckpoints {
   /// The node no longer uses the partition's log.
   func logWasRemoved(_ name: TopicPartition) { highWatermarks[name] = nil }
 
+  /// Call it before the `-delete` folders of these logs are removed. After a crash, an end without any folder counts as
+  /// lost records of whichever topic has the name by then.
+  func forgetEnds(of deleted: Set<TopicPartition>) {
+    background?.logsChanged()
+    for name in deleted { highWatermarksAtStart[name] = nil }
+    for kind in [LogDirectory.Checkpoint.recoveryPoint, .replication] {
+      let rows = offsets(in: kind)
+      if deleted.contains(where: { rows[$0] != nil }) { write(kind, rows.filter { !deleted.contains($0.key) }) }
+    }
+  }
+
   /// Whether the partition may have had records at the start. If its folder is gone, its new log must count as one that
   /// has lost its end.
   func mayHaveHadRecords(_ name: TopicPartition) -> Bool { hadRecords?.contains(name) ?? true }

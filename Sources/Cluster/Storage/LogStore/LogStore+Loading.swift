@@ -12,14 +12,17 @@ extension LogStore {
     retentionClock = RetentionClock(lastRun: directory.lastRun, note: directory.assumedTime)
     try checkpoints.read()
     isWhole = checkpoints.isWhole
-    let recoveryPoints = checkpoints.offsets(in: .recoveryPoint)
     let cleaned = checkpoints.offsets(in: .cleaner)
     let lostEnds = checkpoints.lostEnds
     var replay = try JournalReplay(directory, files, wasCleanShutdown: wasCleanShutdown)
     try replay.restoreFolders()
     let folders = try directory.partitions()
+    let live = Set(folders.filter { $0.state == .live }.map(\.partition))
+    let deleted = Set(folders.filter { $0.state == .deleted }.map(\.partition))
+    if !wasCleanShutdown { checkpoints.forgetEnds(of: deleted.subtracting(live)) }
+    let recoveryPoints = checkpoints.offsets(in: .recoveryPoint)
     // If the process dies before it has written which logs lost their end, the next start must suspect all of them.
-    checkpoints.writeLostEnds(Set(folders.filter { $0.state == .live }.map(\.partition)))
+    checkpoints.writeLostEnds(live)
     let hasKeptPageCache = directory.hasKeptPageCache(boot: boot)
     let areListed = directory.hasSegmentLists
     let hadGapMarkers = directory.hasGapMarkers

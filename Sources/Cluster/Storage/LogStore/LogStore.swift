@@ -352,7 +352,7 @@ package final class LogStore {
     }
     checkpoints.tick(at: moment, open)
     journal?.tick(at: moment)
-    retired.removeDeleted(at: moment)
+    retired.removeDeleted(at: moment) { checkpoints.forgetEnds(of: $0.filter { open[$0] == nil }) }
     losses.tick(at: moment)
     if let loop { room.tick(at: moment, on: loop) }
     if moment >= nextStartCheck {

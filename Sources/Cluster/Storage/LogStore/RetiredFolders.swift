@@ -8,7 +8,7 @@ final class RetiredFolders {
   /// Folders that were set aside, because the metadata does not know their partitions.
   var strays = StrayFolders()
   /// Folders of deleted logs, already renamed. They are removed in this order.
-  private var deleted: [(due: Instant, folder: String)] = []
+  private var deleted: [(due: Instant, name: TopicPartition, folder: String)] = []
   /// How long stray folders are kept, in milliseconds.
   private let strayRetention: Int64
   private let directory: LogDirectory
@@ -26,7 +26,7 @@ final class RetiredFolders {
   /// new name is durable, the next start finds a log that the metadata does not know.
   func delete(_ name: TopicPartition, unique: UUID128, at now: Instant) throws(LogError) {
     let folder = try directory.markDeleted(name, unique: unique, durable: false)
-    deleted.append((now + .seconds(1), folder))
+    deleted.append((now + .seconds(1), name, folder))
   }
 
   /// Renames a partition's folder and keeps it. Returns the new name.
@@ -41,9 +41,12 @@ final class RetiredFolders {
   }
 
   /// Removes the files of logs that were deleted at least a second ago.
-  func removeDeleted(at now: Instant) {
+  ///
+  /// - Parameter prepare: runs first. It also gets the logs that are not due yet, so that one write serves many.
+  func removeDeleted(at now: Instant, prepare: (Set<TopicPartition>) -> Void) {
     let due = deleted.prefix { $0.due <= now }.map(\.folder)
     guard !due.isEmpty else { return }
+    prepare(Set(deleted.map(\.name)))
     deleted.removeFirst(due.count)
     remove(due)
   }
