@@ -99,11 +99,11 @@ extension ActiveController {
               + "\(request.count) would not be an increase."
         ))
     }
-    guard request.name != TopicName.consumerOffsets else {
+    // Coordinators find their state by a hash modulo the partition count.
+    guard !InternalTopics.contains(request.name) else {
+      let state = request.name == InternalTopics.offsets ? "the groups' committed offsets" : "its coordinators' state"
       return .failure(
-        Refusal(
-          code: .invalidPartitions,
-          message: "With more partitions, \(request.name) would lose the groups' committed offsets."))
+        Refusal(code: .invalidPartitions, message: "With more partitions, \(request.name) would lose \(state)."))
     }
     guard added <= configuration.maxRecordsPerBatch else { return .failure(Self.tooLarge) }
     guard TopicName.hasRoom(request.name, partitions: request.count) else {

@@ -60,10 +60,12 @@ struct DeadLetterEncoder: Sendable {
         let own: [Header] = try record.headers().map {
           (String(decoding: $0.key, as: UTF8.self), $0.value.map(Array.init))
         }
+        // Either all handled records get a letter or none does, so that dropped ones are reported as lost.
         if isLoop(own) {
+          guard builder.isEmpty else { return }
           letters.hasLoop = true
         } else {
-          guard try add(record, own, of: header, next, to: &builder) else { return }
+          guard !letters.hasLoop, try add(record, own, of: header, next, to: &builder) else { return }
         }
         letters.end = record.offset + 1
       }
