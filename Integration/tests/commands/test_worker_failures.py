@@ -234,6 +234,29 @@ def test_an_empty_dead_letter_record_is_not_redriven(queue, copies):
     assert queue.cli("consume", queue.name, "-e", "--values").splitlines() == [job, "other"]
 
 
+def test_a_redrive_skips_the_jobs_of_another_topic(queue):
+    dead_letters = queue.add_dead_letters(queue.name)
+    queue.cluster.create_topic("invoices", 1, 1)
+    for topic in ("invoices", queue.name):
+        queue.cli("produce", topic, given=topic)
+        queue.cli("consume", topic, "--share-group", queue.name, "--exec", "exit 65", "-n", 1)
+    queue.wait_for_dead_letters(2)
+    queue.cli("produce", "invoices", "--redrive", given=queue.cli("consume", dead_letters, "-e"))
+    assert queue.cli("consume", "invoices", "-e", "--values").split() == ["invoices"] * 2
+
+
+@pytest.mark.long
+def test_a_failed_job_waits_while_its_dead_letter_topic_is_compacted(queue):
+    dead_letters = queue.add_dead_letters(queue.name)
+    queue.cli("topics", "alter", dead_letters, "--config", "cleanup.policy=compact")
+    queue.cli("produce", queue.name, "--key", "ada", given="job")
+    ok(*queue.command("--exec", "exit 65", "-n", 1))
+    assert queue.cli("consume", dead_letters, "-e") == ""
+    until(lambda: "needs cleanup.policy=delete" in json.dumps(queue.cluster.status()), 60, "status names the cause")
+    queue.cli("topics", "alter", dead_letters, "--config", "cleanup.policy=delete")
+    queue.wait_for_dead_letters(1)
+
+
 def test_a_deleted_script_stops_the_worker_and_uses_no_attempt(queue):
     queue.send("a", "b")
     (queue.folder / "job.py").write_text("import os; os.remove('job.py')")
@@ -323,6 +346,21 @@ def test_a_record_does_not_loop_through_dead_letter_topics(queue, groups, copies
     for topic, group in zip([queue.name, *topics], [*names, names[0]], strict=True):
         queue.cli("consume", topic, "--share-group", group, "-n", 1, "--exec", "exit 65")
     assert [len(queue.cli("consume", topic, "-e").splitlines()) for topic in topics] == [1] * groups
+
+
+@pytest.mark.long
+def test_a_looping_record_is_reported_as_dropped_beside_other_failures(start_cluster, tmp_path):
+    queue = Queue(start_cluster(brokers=1, properties=PROPERTIES), tmp_path)
+    target = f"dlq.{queue.name}"
+    queue.cli("topics", "alter", queue.name, "--config", "errors.deadletterqueue.group.enable=true")
+    # The target is still missing, so the failed records wait and are then handled together.
+    configure(queue.cluster, queue.name, {"errors.deadletterqueue.topic.name": target})
+    looping = json.dumps({"headers": {"__dlq.errors.topic": target}})
+    queue.cli("produce", queue.name, given=f"a\nb\n{looping}\nc")
+    ok(*queue.command("--exec", "exit 1", "-n", 20))
+    queue.cli("topics", "create", target, "--config", "errors.deadletterqueue.group.enable=true")
+    until(lambda: "dropped" in run(PROGRAM, "losses", "-b", queue.cluster.bootstrap).text, 60, "the loss is listed")
+    queue.wait_for_dead_letters(3)
 
 
 def test_the_alert_about_a_dropped_job_survives_a_restart_until_it_is_acknowledged(start_cluster, tmp_path):

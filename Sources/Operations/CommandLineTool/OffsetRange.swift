@@ -83,7 +83,11 @@ public enum TimePoint {
       let (time, overflow) = now.subtractingReportingOverflow(span)
       return overflow ? nil : time
     }
-    if let number = Int64(text), text.first != "+" { return text.count <= 10 ? number * 1000 : number }
+    if let number = Int64(text), text.first != "+" {
+      // A date such as 20261124 would mean 1970, and microseconds a time after every record.
+      guard !(19_700_101...20_991_231).contains(number), text.count <= 13 else { return nil }
+      return text.count <= 10 ? number * 1000 : number
+    }
     return date(String(text))
   }
 
@@ -108,6 +112,11 @@ public enum TimePoint {
     return total
   }
 
+  private static func length(ofMonth month: Int64, in year: Int64) -> Int64 {
+    guard month == 2 else { return [4, 6, 9, 11].contains(month) ? 30 : 31 }
+    return year.isMultiple(of: year.isMultiple(of: 100) ? 400 : 4) ? 29 : 28
+  }
+
   private static func date(_ text: String) -> Int64? {
     var text = text[...]
     if text.hasSuffix("Z") { text = text.dropLast() }
@@ -115,7 +124,7 @@ public enum TimePoint {
     guard (1...2).contains(halves.count) else { return nil }
     let day = halves[0].split(separator: "-").map { Int64($0) }
     guard day.count == 3, let year = day[0], let month = day[1], let dayOfMonth = day[2], (1970...9999).contains(year),
-      (1...12).contains(month), (1...31).contains(dayOfMonth)
+      (1...12).contains(month), (1...length(ofMonth: month, in: year)).contains(dayOfMonth)
     else { return nil }
     var seconds = Int64(0)
     if halves.count == 2 {

@@ -43,7 +43,7 @@ package enum RecordJSON {
       case "value": record.value = bytes(value, text)
       case "key_base64": record.key = try base64(name, value)
       case "value_base64": record.value = try base64(name, value)
-      case "headers": record.headers = try headers(value)
+      case "headers": record.headers = try headers(value, text)
       case "partition": record.partition = try partition(value)
       case "timestamp":
         guard let time = value.integer else {
@@ -93,26 +93,44 @@ package enum RecordJSON {
     return number
   }
 
-  private static func headers(_ value: JSON) throws(RecordInputError) -> [RecordFields.Header] {
-    var result: [RecordFields.Header] = []
+  private static func headers(_ value: JSON, _ text: [UInt8]) throws -> [RecordFields.Header] {
     switch value {
-    case .null: break
-    case .object(let members):
-      for (name, value) in members {
-        result.append((Array(name.utf8), value == .null ? nil : Array((value.string ?? value.text()).utf8)))
-      }
-    case .array(let entries):
-      for entry in entries {
-        let coded = try base64("key_base64", entry["key_base64"] ?? .null)
-        guard let name = entry["key"]?.string.map({ Array($0.utf8) }) ?? coded else {
-          throw RecordInputError(reason: "each header needs a key")
-        }
-        let codedValue = try base64("value_base64", entry["value_base64"] ?? .null)
-        let value = entry["value"].flatMap { $0 == .null ? nil : Array(($0.string ?? $0.text()).utf8) }
-        result.append((name, codedValue ?? value))
-      }
+    case .null: return []
+    case .object: return try JSON.members(of: text).map { (Array($0.name.utf8), bytes($0.value, $0.text)) }
+    case .array(let entries): return try zip(entries, elements(ofArray: text)).map { try header($0, $1) }
     default: throw RecordInputError(reason: "headers must be an object, or a list of objects with key and value")
     }
-    return result
+  }
+
+  private static func header(_ entry: JSON, _ text: [UInt8]) throws -> RecordFields.Header {
+    let coded = try base64("key_base64", entry["key_base64"] ?? .null)
+    guard let name = entry["key"]?.string.map({ Array($0.utf8) }) ?? coded else {
+      throw RecordInputError(reason: "each header needs a key")
+    }
+    if let value = try base64("value_base64", entry["value_base64"] ?? .null) { return (name, value) }
+    let members = try JSON.members(of: text)
+    if let member = members.first(where: { $0.name == "value" }) { return (name, bytes(member.value, member.text)) }
+    if let unknown = members.first(where: { !["key", "key_base64", "value_base64"].contains($0.name) }) {
+      throw RecordInputError(reason: "unknown name “\(unknown.name)” in a header; the names are key and value")
+    }
+    return (name, nil)
+  }
+
+  /// Splits a valid JSON array into the texts of its elements, because parsing rounds numbers.
+  private static func elements(ofArray text: [UInt8]) -> [[UInt8]] {
+    var (depth, isInString, isEscaped) = (0, false, false)
+    return text.dropFirst().dropLast().split { byte in
+      switch Unicode.Scalar(byte) {
+      case _ where isEscaped: isEscaped = false
+      case "\\": isEscaped = true
+      case "\"": isInString.toggle()
+      case _ where isInString: break
+      case "{", "[": depth += 1
+      case "}", "]": depth -= 1
+      case ",": return depth == 0
+      default: break
+      }
+      return false
+    }.map { Array($0) }
   }
 }

@@ -28,6 +28,8 @@ public struct RecordReader: Sendable {
   }
 
   private var isLineWithKey = false
+  /// Whether a line that lacks a field's delimiter is an error. Otherwise the field continues in the next line.
+  package var keepsFieldsInLine = false
 
   public mutating func add(_ bytes: some Sequence<UInt8>) { buffer += bytes }
   public mutating func end() { isAtEnd = true }
@@ -150,6 +152,10 @@ public struct RecordReader: Sendable {
     } else if let delimiter {
       guard let found = find(delimiter, from: from) ?? (isAtEnd && mayEndHere ? buffer.count : nil) else {
         throw .needsMore
+      }
+      if keepsFieldsInLine, !delimiter.contains(0x0A), buffer[from..<found].contains(0x0A) {
+        throw .wrong(
+          "the line has no “\(String(decoding: delimiter, as: UTF8.self))”. If fields span lines, add --binary")
       }
       end = found
     } else {

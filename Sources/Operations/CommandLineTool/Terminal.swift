@@ -1,5 +1,6 @@
 import Libc
 import Primitives
+import Synchronization
 
 /// Standard output and standard error. Each string is written with one `write`, so lines of several writers do not mix.
 public enum Terminal {
@@ -15,6 +16,10 @@ public enum Terminal {
   public static let errorIsTerminal = isatty(2) == 1
   /// True only on a terminal, and not if `NO_COLOR` (no-color.org) is set or the terminal is dumb.
   public static let outputHasColour = outputIsTerminal && wantsColour
+
+  private static let outputWasFull = Atomic<Bool>(false)
+  /// Whether a write to standard output has failed for lack of space.
+  package static var hasLostOutput: Bool { outputWasFull.load(ordering: .relaxed) }
 
   private static var wantsColour: Bool { Shell.environment("NO_COLOR") == nil && Shell.environment("TERM") != "dumb" }
 
@@ -59,6 +64,15 @@ public enum Terminal {
       while !rest.isEmpty {
         let count = Libc.write(descriptor, rest.baseAddress, rest.count)
         if count < 0 && errno == EINTR { continue }
+        // Another process that shares the descriptor, such as Node.js, may have made it non-blocking.
+        if count < 0 && errno == EAGAIN {
+          var request = pollfd(fd: descriptor, events: Int16(POLLOUT), revents: 0)
+          _ = poll(&request, 1, -1)
+          continue
+        }
+        if count < 0, descriptor == 1, errno == ENOSPC || errno == EDQUOT || errno == EFBIG {
+          outputWasFull.store(true, ordering: .relaxed)
+        }
         guard count > 0 else { return false }
         rest = UnsafeRawBufferPointer(rebasing: rest.dropFirst(count))
       }

@@ -15,6 +15,10 @@ struct StreamSocial {
       CommandConfig.added(to: Commands.root), version: version, Array(CommandLine.arguments.dropFirst()),
       program: Shell.word(Shell.program),
       explain: { SharedOptions.explain(KafkaNames.suggestingSetting($0), $1) })
+    if code == .success, Terminal.hasLostOutput {
+      Terminal.printError("error: the command succeeded, but its output is incomplete, because the disk is full")
+      endProcess(ExitCode.failure.rawValue)
+    }
     endProcess(code.rawValue)
   }
 }

@@ -27,4 +27,8 @@ import Testing
   }
   await consumer.finish()
   #expect(read == ["before", "letters-0 has a damaged batch"])
+
+  var reader = try await TopicReader("letters", servers: servers)
+  let fetched = try await reader.read(0, from: 1, maxBytes: 1 << 20)
+  #expect(throws: RecordError.self) { try fetched.records(at: 1..<3) { _, _ in true } }
 }

@@ -157,6 +157,7 @@ import Testing
 
   @Test(arguments: [
     "", ":", "x", "1:x", "@", "@x", "@-", "@-1y", "@2023-13-01", "99999999999999999999", "@-99999999999999d", "1:2:3",
+    "@2023-02-29", "@2100-02-29", "@2023-11-31", "@20231114", "@1700000000000000",
   ])
   func invalidRangesAreRejected(text: String) {
     #expect(OffsetRange(text, now: Self.now) == nil)

@@ -114,6 +114,13 @@ extension BrokerConnection {
   package func produce(
     _ batch: [UInt8], to topic: String, _ partition: Int32, timeout: Duration = .seconds(10)
   ) async throws(BrokerError) -> Int64 {
+    try await append(batch, to: topic, partition, timeout: timeout).baseOffset
+  }
+
+  /// Like `produce`. With `LogAppendTime`, it also returns the timestamp that the broker gave the records.
+  func append(
+    _ batch: [UInt8], to topic: String, _ partition: Int32, timeout: Duration
+  ) async throws(BrokerError) -> (baseOffset: Int64, timestamp: Int64?) {
     var data = ProduceRequest.PartitionProduceData()
     data.index = partition
     data.records = .owned(batch)
@@ -129,7 +136,7 @@ extension BrokerConnection {
       throw .malformed(address: address.description, reason: "the answer lacks partition \(partition)")
     }
     try BrokerError.check(answer.errorCode, answer.errorMessage ?? "\(topic)-\(partition)")
-    return answer.baseOffset
+    return (answer.baseOffset, answer.logAppendTimeMs > 0 ? answer.logAppendTimeMs : nil)
   }
 
   /// Gets a new producer id. Any broker can return one.

@@ -76,6 +76,14 @@ package struct TopicLeaders {
     do throws(BrokerError) { try await refresh(within: min(limit, patience.silence)) } catch { connections = [:] }
   }
 
+  /// Updates `topic` if it was recreated or has more partitions. Neither makes a request by topic name fail.
+  mutating func checkTopic() async {
+    let found = try? await teller?.clusterState(ofTopics: [topic.name], timeout: patience.silence).topics.first
+    if found?.id != topic.id || found?.partitions.count != topic.partitions.count {
+      await recover(within: patience.silence)
+    }
+  }
+
   /// The remaining time for the next try of an operation that began at `start`. Without retries, the time for one try.
   private func left(since start: ContinuousClock.Instant) -> Duration {
     guard patience.recovery > .zero else { return patience.silence }

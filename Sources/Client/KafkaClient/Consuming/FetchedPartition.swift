@@ -27,7 +27,7 @@ package struct FetchedPartition: Sendable {
   }
 
   /// Calls `take` with the records at these offsets, in order, as a read-committed client sees them: without control
-  /// records and those of aborted transactions.
+  /// records and those of aborted transactions. Throws at a corrupt batch.
   ///
   /// - Parameters:
   ///   - maxUnfoldedBytes: the largest allowed size of a decompressed batch.
@@ -43,6 +43,7 @@ package struct FetchedPartition: Sendable {
       var batches = RecordBatchSequence(bytes)
       while let (header, batch) = try batches.next() {
         guard header.baseOffset.rawValue < offsets.upperBound else { return offsets.upperBound }
+        try RecordBatch.verifyChecksum(batch, header: header)
         if try !aborted.hides(header, batch) {
           var records = try RecordIterator(batch: batch, maxDecompressedBytes: maxUnfoldedBytes)
           while let record = try records.next() {

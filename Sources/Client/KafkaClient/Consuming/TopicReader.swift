@@ -99,6 +99,9 @@ package struct TopicReader {
     return errors
   }
 
+  /// Updates `topic` if it was recreated or has more partitions.
+  package mutating func checkTopic() async { await leaders.checkTopic() }
+
   /// Call this after a temporary error. Waits a moment, then requests the new leaders.
   package mutating func recover(within limit: Duration) async { await leaders.recover(within: limit) }
 }

@@ -153,15 +153,16 @@ package struct TopicWriter {
     let bytes = try batch.builder.build()
     let name = topic.name
     var patience = Self.firstTry
-    let base = try await leaders.withLeader(of: partition) { connection, left async throws(BrokerError) in
+    let stored = try await leaders.withLeader(of: partition) { connection, left async throws(BrokerError) in
       defer { patience = min(patience * 2, Self.longestTry) }
-      return try await connection.produce(bytes, to: name, partition, timeout: min(left, patience))
+      return try await connection.append(bytes, to: name, partition, timeout: min(left, patience))
     }
     // Sequence numbers start again at 0 after 2³¹ − 1.
     sequences[partition] = ((sequences[partition] ?? 0) &+ batch.builder.recordCount) & .max
     return batch.places.enumerated().map { number, place in
       var place = place
-      place.offset = base.adding(clamping: Int64(number))
+      place.offset = stored.baseOffset.adding(clamping: Int64(number))
+      place.timestamp = stored.timestamp ?? place.timestamp
       return place
     }
   }

@@ -2,6 +2,7 @@ import ClusterHost
 import CommandLineTool
 import JSON
 import KafkaClient
+import Primitives
 
 /// `streamsocial groups …`: lists, describes, configures, rewinds and deletes consumer groups and share groups.
 enum ConsumerGroups {
@@ -23,9 +24,26 @@ enum ConsumerGroups {
     options: SharedOptions.connection + [SharedOptions.output.spec],
     examples: [Example("streamsocial groups list", "one line for each group")]
   ) { arguments in
-    let groups = try await SharedOptions.connect(arguments).groups(timeout: SharedOptions.patience(arguments)) {
+    let admin = try await SharedOptions.connect(arguments)
+    let timeout = SharedOptions.patience(arguments)
+    var failure: BrokerError?
+    let groups = try await admin.groups(timeout: timeout) {
+      failure = $1
       Terminal.printError("broker \($0) did not answer, so its groups are missing in this list: \($1)")
     }
+    // Fenced brokers were not asked.
+    if failure == nil {
+      let state = try await admin.broker.clusterState(ofTopics: ["__consumer_offsets"], timeout: timeout)
+      failure = state.topics.flatMap(\.partitions).first { state.address(of: $0.leader) == nil }.map {
+        .refused(code: .leaderNotAvailable, message: "groups may be missing: __consumer_offsets-\($0.id) has no leader")
+      }
+    }
+    if !groups.isEmpty || failure == nil { show(groups, arguments) }
+    if let failure { throw failure }
+    return .success
+  }
+
+  private static func show(_ groups: [GroupListing], _ arguments: Arguments) {
     if arguments[SharedOptions.output] == "json" {
       Terminal.print(
         JSON.array(
@@ -36,7 +54,7 @@ enum ConsumerGroups {
             ]
           }
         ).text())
-      return .success
+      return
     }
     var table = Table(["GROUP", "STATE", "TYPE", ">COORDINATOR"])
     for group in groups { table.add([group.id, group.state, group.type, "\(group.coordinator)"]) }
@@ -44,7 +62,6 @@ enum ConsumerGroups {
       groups.isEmpty
         ? "There are no consumer groups. To create one: \(SharedOptions.place(arguments).command("consume TOPIC --group readers"))"
         : table.rendered())
-    return .success
   }
 
   static let describe: Command = Command(
@@ -65,7 +82,8 @@ enum ConsumerGroups {
         Terminal.print(json(group).text())
       } else {
         if name != arguments.positionals.first { Terminal.print("") }
-        Terminal.print(group.isShareGroup ? ShareGroupText.text(group) : text(group))
+        Terminal.print(
+          group.isShareGroup ? ShareGroupText.text(group) : text(group, await uncommitted(group, admin, arguments)))
       }
     }
     return .success
@@ -109,9 +127,24 @@ enum ConsumerGroups {
     return ClusterError(.notPossible, "there is no group “\(name)”. \(advice)")
   }
 
-  private static func text(_ group: GroupDescription) -> String {
+  /// The partitions of the group's topics that have no committed offset and may have records. Nil if that is unknown.
+  private static func uncommitted(
+    _ group: GroupDescription, _ admin: Admin, _ arguments: Arguments
+  ) async -> [TopicPartition]? {
+    let committed = Set(group.positions.map { TopicPartition($0.topic, PartitionID($0.partition)) })
+    let names = Set(committed.union(group.members.flatMap(\.partitions)).map(\.topic))
+    let timeout = TopicText.patience(arguments)
+    guard let topics = try? await admin.topics(named: names.sorted(), timeout: timeout) else { return nil }
+    let rest = topics.flatMap { topic in topic.partitions.map { TopicPartition(topic.name, PartitionID($0.id)) } }
+      .filter { !committed.contains($0) }
+    guard !rest.isEmpty else { return [] }
+    let ends = try? await admin.offsets(of: rest, at: .latest, timeout: timeout)
+    return rest.filter { ends?[$0] != 0 }.sorted()
+  }
+
+  private static func text(_ group: GroupDescription, _ uncommitted: [TopicPartition]?) -> String {
     let known = group.positions.compactMap(\.lag)
-    let unknown = known.count < group.positions.count ? " (some partitions unknown)" : ""
+    let unknown = known.count < group.positions.count || uncommitted != [] ? " (some partitions unknown)" : ""
     var lines = [
       "\(group.id)  \(group.state.isEmpty ? "Empty" : group.state)  coordinator \(group.coordinator)  "
         + "members \(group.members.count)  lag \(known.reduce(0, +))\(unknown)  type \(group.type)"
@@ -144,6 +177,9 @@ enum ConsumerGroups {
       }
     }
     if !table.rows.isEmpty { lines += ["", table.rendered()] }
+    if let names = uncommitted?.map({ "\($0)" }), !names.isEmpty {
+      lines += ["", "The lag excludes partitions without a committed offset: \(names.joined(separator: ", "))"]
+    }
     return lines.joined(separator: "\n")
   }
 

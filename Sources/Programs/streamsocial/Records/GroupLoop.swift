@@ -43,7 +43,9 @@ struct GroupLoop: Sendable {
     var lastTrouble = ""
     /// Partitions that were read to their end.
     var ended: Set<Int32> = []
-    while !stop.isRaised {
+    var output = GroupOutput(consumer)
+    reading: while !stop.isRaised {
+      output.storeOffsets()
       let event: Consumer.Event?
       do throws(ClientError) { event = try consumer.next(timeoutMilliseconds: 100) } catch {
         guard error.cause == .refused(.unknownTopicOrPartition), !stopsAtEnd else { throw error }
@@ -52,19 +54,19 @@ struct GroupLoop: Sendable {
       switch event {
       case .record(let record):
         ended.remove(record.partition)
-        guard try Consume.Printer.write(printer.text(of: [Self.fields(record)])) else { return nil }
-        consumer.done(record)
-        if printer.left == 0 { return nil }
+        let text = printer.text(of: [Self.fields(record)])
+        guard try output.write(text, of: record), printer.left > 0 else { break reading }
       case .end(_, let partition):
         ended.insert(partition)
         let assignment = consumer.assignment
-        if stopsAtEnd, !assignment.isEmpty, assignment.allSatisfy({ ended.contains($0.partition) }) { return nil }
+        if stopsAtEnd, !assignment.isEmpty, assignment.allSatisfy({ ended.contains($0.partition) }) { break reading }
       case .trouble(let error):
         if error.description != lastTrouble { Terminal.printError("streamsocial: \(error); retrying") }
         lastTrouble = error.description
       case nil: break
       }
     }
+    output.finish(until: stop)
     return nil
   }
 

@@ -2,6 +2,7 @@ import ClusterHost
 import CommandLineTool
 import JSON
 import KafkaClient
+import Libc
 import Primitives
 import Records
 
@@ -27,6 +28,7 @@ enum Produce {
     help: "How to print each record's partition and offset: json, or text with %t %p %o %d %k %v")
   static let allowExpired = Option.flag(
     "allow-expired", help: "Also write records from `consume` that are older than the topic's retention.ms")
+  static let redrive = Option.flag("redrive", help: "Skip dead-letter records that failed in another topic")
   static let quiet = Option.flag("quiet", short: "q", help: "Do not print partitions and offsets")
 
   static let command: Command = Command(
@@ -51,7 +53,7 @@ enum Produce {
     ],
     options: [
       format.spec, keyDelimiter.spec, raw.spec, binary.spec, key.spec, header.spec, partition.spec, tombstone.spec,
-      codec.spec, outputFormat.spec, allowExpired.spec, quiet.spec,
+      codec.spec, outputFormat.spec, allowExpired.spec, redrive.spec, quiet.spec,
     ] + SharedOptions.connection,
     examples: [
       Example("echo hello | streamsocial produce posts", "one record"),
@@ -64,6 +66,8 @@ enum Produce {
       Example("streamsocial consume posts -e > saved; streamsocial produce posts saved", "writes all records again"),
     ]
   ) { arguments in
+    // `produce … | head` must still write all records.
+    signal(SIGPIPE, SIG_IGN)
     let input = try Input(arguments)
     let report = try outputFormat(arguments)
     let files = arguments.positionals.count > 1 ? Array(arguments.positionals.dropFirst()) : ["-"]
@@ -104,7 +108,10 @@ enum Produce {
       let chunk = try await source.chunk()
       var records: [RecordFields] = []
       do { records = try input.records(chunk) } catch let error as RecordInputError {
-        guard source.isTerminal else { throw source.locating(error) }
+        guard source.isTerminal else {
+          let done = sender.written == 0 ? "Nothing was written" : "Stopped after \(TopicSave.records(sender.written))"
+          throw source.locating(RecordInputError(reason: "\(error). \(done)"))
+        }
         // A person at the terminal can try again.
         Terminal.printError("error: \(error)")
       }
@@ -153,8 +160,10 @@ enum Produce {
           splitter = .text(try RecordReader(keyDelimiter: out))
         } else if arguments[raw] || arguments[format] != "json" {
           let parsed = try RecordFormat(parsing: arguments[raw] ? "%v\\n" : arguments[format])
-          splitter = .text(try RecordReader(parsed))
           if !parsed.isLines { lines = nil }
+          var reader = try RecordReader(parsed)
+          reader.keepsFieldsInLine = lines != nil
+          splitter = .text(reader)
         } else {
           splitter = .json(JSONLines(isText: !arguments[binary]))
         }
@@ -199,7 +208,9 @@ enum Produce {
     private let arguments: Arguments
     /// Nil until a record brings a timestamp of its own.
     private var retention: Retention?
-    private var written = 0
+    private(set) var written = 0
+    /// The other topics whose dead-letter records were in the input.
+    private var otherOrigins: Set<String> = []
     private var hasWarned = false
 
     init(_ arguments: Arguments) async throws {
@@ -266,9 +277,9 @@ enum Produce {
       hasWarned = true
     }
 
-    /// Gives a dead-letter record its original's partition. Nil if it has no content.
+    /// Gives a dead-letter record its original's partition. Nil if it must be skipped.
     private mutating func redriven(_ record: RecordFields) -> RecordFields? {
-      guard let original = RedrivenRecord(record, to: writer.topic.name) else { return record }
+      guard let original = RedrivenRecord(record, to: writer.topic.name) else { return admits(record) ? record : nil }
       guard original.hasContent else {
         skipped += 1
         Terminal.printError(
@@ -281,6 +292,19 @@ enum Produce {
         record.partition = writer.topic.partitions.first { $0.id == original.partition }?.id
       }
       return record
+    }
+
+    /// A group has one dead-letter topic for all its topics, so the input may have another queue's jobs.
+    private mutating func admits(_ record: RecordFields) -> Bool {
+      let name = writer.topic.name
+      guard let origin = RedrivenRecord.origin(of: record), origin != name else { return true }
+      if otherOrigins.insert(origin).inserted {
+        Terminal.printError(
+          arguments[redrive]
+            ? "warning: skipping the records that failed in \(origin). Redrive them to that topic"
+            : "warning: writing records that failed in \(origin) to \(name). To skip them, add --redrive")
+      }
+      return !arguments[redrive]
     }
 
     private func filled(_ record: RecordFields) -> RecordFields {

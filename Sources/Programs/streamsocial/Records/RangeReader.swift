@@ -25,6 +25,9 @@ struct RangeReader {
   private var skipsDeleted = true
   /// Transactional records outside it are left out.
   private var cut: TransactionCut?
+  private let topicID: TopicID
+  /// Whether it also reads partitions that are added while it runs.
+  private let readsNewPartitions: Bool
 
   var topic: TopicDescription { reader.topic }
 
@@ -45,6 +48,8 @@ struct RangeReader {
     patience = SharedOptions.patience(arguments)
     cluster = SharedOptions.place(arguments)
     reader = try await SharedOptions.reader(arguments)
+    topicID = reader.topic.id
+    readsNewPartitions = chosen == nil && range.to == nil && !stopsAtEnd
     if let unknown = chosen?.first(where: { id in !reader.topic.partitions.contains { $0.id == id } }) {
       throw BrokerError.refused(
         code: .unknownTopicOrPartition,
@@ -123,6 +128,7 @@ struct RangeReader {
   mutating func run(_ each: ([RecordFields]) throws -> Void) async throws {
     var silentSince = ContinuousClock.now
     var earlier: BrokerError?
+    var nextCheck = ContinuousClock.now + .seconds(1)
     func left() -> Duration { max(.zero, ContinuousClock.now.duration(to: silentSince + patience)) }
     while positions.contains(where: { !$0.isDone }) {
       let wanted = positions.filter { !$0.isDone }.map { FetchPosition(partition: $0.partition, offset: $0.next) }
@@ -148,6 +154,11 @@ struct RangeReader {
       }
       self.positions = positions
       guard let trouble else {
+        if .now >= nextCheck || positions.allSatisfy(\.isDone) {
+          await reader.checkTopic()
+          try followTopic()
+          nextCheck = .now + .seconds(1)
+        }
         (silentSince, earlier) = (.now, nil)
         continue
       }
@@ -156,7 +167,20 @@ struct RangeReader {
       guard left() > .milliseconds(50) else { throw earlier ?? trouble }
       earlier = trouble
       await reader.recover(within: left())
+      try followTopic()
     }
+  }
+
+  /// Applies the topic's latest metadata.
+  private mutating func followTopic() throws(ClusterError) {
+    guard topic.id == topicID else {
+      throw ClusterError(
+        .notPossible,
+        "\(topic.name) was deleted and created again while it was being read, so records may be missing. Try again")
+    }
+    guard readsNewPartitions else { return }
+    let added = Set(topic.partitions.map(\.id)).subtracting(positions.map(\.partition))
+    positions += added.sorted().map { Position(partition: $0, next: 0) }
   }
 
   /// Returns an error that may pass soon, and throws any other.
@@ -182,12 +206,17 @@ struct RangeReader {
   ) throws {
     var found: [RecordFields] = []
     let end = position.end ?? .max
-    position.next = try answer.records(at: position.next..<max(position.next, end)) { record, header in
-      let (offset, producer) = (record.offset.rawValue, header.producerID.rawValue)
-      if !header.isTransactional || cut?.contains(offset: offset, in: answer.partition, ofProducer: producer) != false {
-        found.append(fields(record, header, answer, topic))
+    do {
+      position.next = try answer.records(at: position.next..<max(position.next, end)) { record, header in
+        let (offset, producer) = (record.offset.rawValue, header.producerID.rawValue)
+        if !header.isTransactional || cut?.contains(offset: offset, in: answer.partition, ofProducer: producer) != false {
+          found.append(fields(record, header, answer, topic))
+        }
+        return true
       }
-      return true
+    } catch let error as RecordError {
+      try each(found)
+      throw ClusterError(.notPossible, "\(topic)-\(answer.partition) has a damaged batch: \(error)")
     }
     if !found.isEmpty { try each(found) }
   }

@@ -9,6 +9,13 @@ struct RedrivenRecord {
 
   private static let prefix = "__dlq.errors."
 
+  /// The topic in which a dead-letter record last failed. Nil if it has no such header, or was read from that topic.
+  static func origin(of record: RecordFields) -> String? {
+    let header = record.headers.last { $0.name.elementsEqual((prefix + "topic").utf8) }
+    let origin = header?.value.map { String(decoding: $0, as: UTF8.self) }
+    return origin == record.topic ? nil : origin
+  }
+
   /// Nil for any other record, including one that was read from `topic` after an earlier redrive.
   init?(_ record: RecordFields, to topic: String) {
     guard !record.topic.isEmpty, record.topic != topic else { return nil }

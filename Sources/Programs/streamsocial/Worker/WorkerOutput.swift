@@ -48,8 +48,16 @@ struct WorkerOutput: Sendable {
     let result = Mutex<Result<Bool, any Error>?>(nil)
   }
 
-  /// A socket that is closed with unread bytes discards them, and reports an error.
-  private var isDrained: Bool { unread_bytes(descriptor) == 0 && (fileType != S_IFSOCK || events & POLLERR == 0) }
+  private var isDrained: Bool { unreadBytes == 0 }
+
+  var isSocket: Bool { fileType == S_IFSOCK }
+
+  /// An upper bound of the bytes that a pipe's reader has not read. Nil if a socket was closed with unread bytes, which
+  /// discards them.
+  var unreadBytes: Int? {
+    let count = Int(unread_bytes(descriptor))
+    return isSocket && events & POLLERR != 0 ? nil : count
+  }
 
   private var fileType: mode_t {
     var status = stat()
