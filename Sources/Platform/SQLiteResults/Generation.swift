@@ -35,11 +35,12 @@ struct Generation {
   }
 
   /// Makes the last commit survive a power loss. SQLite has no locks on the WAL file, so closing it releases none.
-  func sync() {
+  func sync() throws(DatabaseError) {
     let descriptor = Libc.open(connection.path + "-wal", O_RDONLY | O_CLOEXEC)
-    guard descriptor >= 0 else { return }
-    fsync(descriptor)
-    close(descriptor)
+    defer { if descriptor >= 0 { close(descriptor) } }
+    guard descriptor >= 0, fsync(descriptor) == 0 else {
+      throw DatabaseError(code: 1, message: "fsync failed: \(errorText(errno))", context: connection.path)
+    }
   }
 
   /// Like `claim`, but deletes a damaged file, because the log still has all its data.

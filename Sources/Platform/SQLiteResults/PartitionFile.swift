@@ -168,7 +168,7 @@ public final class PartitionFile {
   }
 
   /// Adds records to the tables, in the order of the log. Records that are already in them are skipped. If this throws,
-  /// nothing was added; call it again later with the same records.
+  /// call it again later with the same records.
   public func apply(_ records: [LogRecord]) throws(DatabaseError) -> WriteOutcome {
     guard case .write(var rest, let outcome) = continuity.take(records, next: next, tail: generation.cursor.tail) else {
       return try beginAgain()
@@ -244,7 +244,7 @@ public final class PartitionFile {
       onStep?()
       try connection.commit()
       generation.cursor = cursor
-      if sink == .timeline, cursor.isReady, tables.takeRestriction() { generation.sync() }
+      if sink == .timeline, cursor.isReady, tables.takeRestriction() { try generation.sync() }
       if becomesReady { removeOlder() }
       onStep?()
       return true
