@@ -13,8 +13,8 @@ from support.waiting import until
 pytestmark = pytest.mark.embedded_only
 
 
-@pytest.mark.parametrize("is_copy", [False, True])
-def test_a_voter_does_not_start_without_the_others_in_its_settings(tmp_path: pathlib.Path, is_copy: bool) -> None:
+@pytest.mark.parametrize("disk", ["intact", "copied", "without meta.properties"])
+def test_a_voter_does_not_start_without_the_others_in_its_settings(tmp_path: pathlib.Path, disk: str) -> None:
     nodes, ports = Nodes(tmp_path), {node: (free_port(), free_port()) for node in (1, 2, 3)}
 
     def start(*voters: int) -> bool:
@@ -31,7 +31,10 @@ def test_a_voter_does_not_start_without_the_others_in_its_settings(tmp_path: pat
         state = nodes.path(1, "data/__cluster_metadata-0/quorum-state")
         until(lambda: "incomplete" not in state.read_text(), 60, "node 1 is a full voter")
         nodes.kill()
-        if is_copy:
+        if disk == "without meta.properties":
+            for file in nodes.path(1, "data").glob("*meta.properties*"):
+                file.unlink()
+        elif disk == "copied":
             until(lambda: time.time() > state.stat().st_mtime + 0.2, 60, "a copy gets another creation time")
             shutil.copytree(nodes.path(1, "data").rename(tmp_path / "original"), nodes.path(1, "data"))
         for _ in range(2):

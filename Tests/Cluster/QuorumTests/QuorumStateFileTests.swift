@@ -53,6 +53,9 @@ import Testing
   for ids: [Int32] in [[1], [1, 2], [1, 2, 4], [1, 2, 3, 4]] {
     #expect(throws: QuorumStateError.self) { try file(ids).checkVoters() }
   }
+  try file([1]).markIncomplete()
+  #expect(throws: QuorumStateError.self) { try file([1]).checkVoters(of: BrokerID(1)) }
+  for ids: [Int32] in [[], [1, 2, 3]] { try file(ids).checkVoters(of: BrokerID(1)) }
 }
 
 /// Goal: a node never uses the metadata of another cluster. Method: only `quorum-state` says whose it is.

@@ -63,18 +63,32 @@ package struct QuorumStateFile {
   /// Throws if the node took part in a quorum of other voters than the settings name. If an entry of that list was
   /// lost, this node could otherwise elect a controller without the rest. Apache Kafka refuses this, too. Call it only
   /// if the log names no voters.
-  package func checkVoters(of node: BrokerID = .none) throws(QuorumStateError) {
-    guard try read()?.isIncomplete == false, let bytes = try? files.contents(of: path, limit: 1 << 20) else { return }
-    let text = String(decoding: bytes, as: UTF8.self)
-    guard let start = text.firstRange(of: "\"currentVoters\":[")?.upperBound,
-      let end = text[start...].firstIndex(of: "]")
-    else { return }
-    let known = text[start..<end].split(separator: "}").compactMap { Self.number("voterId", in: String($0)) }.sorted()
-    let wanted = voters.map { Int64($0.rawValue) }.sorted()
-    guard !known.isEmpty, known != wanted, !wanted.isEmpty || known.contains(Int64(node.rawValue)) else { return }
+  package func checkVoters(of node: BrokerID = .none, hasRecords: Bool = false) throws(QuorumStateError) {
+    guard let state = try read() else { return }
+    let known = storedVoters.map(\.rawValue).sorted()
+    let wanted = voters.map(\.rawValue).sorted()
+    guard !known.isEmpty, known != wanted, !wanted.isEmpty || known.contains(node.rawValue) else { return }
+    if state.isIncomplete {
+      // A new node's settings may still be corrected. An incomplete voter compares its log with all configured voters
+      // before it votes, so only a dropped entry does harm.
+      guard hasRecords || state.epoch > .zero, voters.contains(node), !Set(known).isSubset(of: wanted) else { return }
+    }
     throw QuorumStateError(
       "The cluster was created with the voters \(known), but controller.quorum.voters has \(wanted). Correct the "
         + "setting. To change the voters, start the cluster and use `streamsocial voters`")
+  }
+
+  /// Empty if the file is missing or damaged. Apache Kafka's file has no checksum, and is never incomplete.
+  private var storedVoters: [BrokerID] {
+    guard soundText != nil || (try? read())?.isIncomplete == false,
+      let bytes = try? files.contents(of: path, limit: 1 << 20)
+    else { return [] }
+    let text = String(decoding: bytes, as: UTF8.self)
+    guard let start = text.firstRange(of: "\"currentVoters\":[")?.upperBound,
+      let end = text[start...].firstIndex(of: "]")
+    else { return [] }
+    let ids = text[start..<end].split(separator: "}").compactMap { Self.number("voterId", in: String($0)) }
+    return ids.map { BrokerID(Int32(clamping: $0)) }
   }
 
   /// Throws if the metadata belongs to another cluster. `meta.properties` may be missing, and records of another
@@ -143,11 +157,15 @@ package struct QuorumStateFile {
     state.isIncomplete = true
     // An earlier vote says nothing about what the node has now.
     state.votedFor = nil
-    try write(state)
+    // The configured voters may not have been checked yet.
+    let stored = storedVoters
+    try write(state, voters: stored.isEmpty ? voters : stored)
   }
 
   /// The state is durable when this returns.
-  package func write(_ state: QuorumState) throws(FileError) {
+  package func write(_ state: QuorumState) throws(FileError) { try write(state, voters: voters) }
+
+  private func write(_ state: QuorumState, voters: [BrokerID]) throws(FileError) {
     let names = voters.map { "{\"voterId\":\($0)}" }.joined(separator: ",")
     let text =
       "{\"clusterId\":\"\(clusterID)\",\"leaderId\":\(state.leaderID?.rawValue ?? -1),\"leaderEpoch\":\(state.epoch),"

@@ -93,10 +93,10 @@ struct NodeDirectory {
     let metadataLog = try Self.openMetadataLog(
       configuration, stateFile, files, wasCleanShutdown: cleanEpoch != nil, isCopy: isCopy, on: loop)
     if configuration.roles.isController, metadataLog.voters == nil {
-      try stateFile.checkVoters(of: configuration.nodeID)
+      try stateFile.checkVoters(of: configuration.nodeID, hasRecords: metadataLog.endOffset > .zero)
     }
-    // After the check, because every write replaces the stored voters with the configured ones.
-    if isCopy { try stateFile.markIncomplete() } else { try stateFile.renew() }
+    // `renew` stores the configured voters, so it needs the check.
+    if isCopy { try stateFile.markIncomplete() } else if configuration.roles.isController { try stateFile.renew() }
     if let damage = metadataLog.damage {
       log.warn("metadata log was damaged, and is copied again from the quorum's leader", "reason=\"\(damage)\"")
     }
