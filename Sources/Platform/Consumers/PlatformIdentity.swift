@@ -27,7 +27,7 @@ public struct PlatformIdentity: Sendable, Equatable {
     name = "\(machine)/\(String(folder.value >> 32, radix: 16))"
   }
 
-  func clientID(of sink: Sink) -> String { "streamsocial-\(sink.rawValue)@\(name)" }
+  func clientID(of sink: Sink) -> String { "streamsocial-\(sink.rawValue)@\(name)\(OldConsumers.clientIDSuffix)" }
 
   static func instanceID(of sink: Sink, _ instance: Int) -> String { "\(sink.rawValue)-\(instance)" }
 

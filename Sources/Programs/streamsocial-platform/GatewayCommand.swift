@@ -2,6 +2,7 @@ import ClusterHost
 import CommandLineTool
 import Consumers
 import Gateway
+import KafkaClient
 import Libc
 import PostgresResults
 import ProcessResources
@@ -52,8 +53,15 @@ enum GatewayCommand {
     ProcessLimits.raiseOpenFiles()
     let createsTopics = arguments[ConsumerCommand.createTopics]
     let (ends, end) = AsyncStream.makeStream(of: GatewayError?.self)
+    let hasCheckedConsumers = Flag()
     let server = try GatewayServer(
-      options, topics: { try await PlatformTopics.counts(on: servers, creating: createsTopics) },
+      options,
+      topics: {
+        let counts = try await PlatformTopics.counts(on: servers, creating: createsTopics)
+        if !hasCheckedConsumers.isRaised { try await OldConsumers.requireNone(on: servers) }
+        hasCheckedConsumers.raise()
+        return counts
+      },
       say: { ServiceLog.say("gateway", $0) }, failed: { end.yield($0) })
     Terminal.print("Platform: \(server.url)")
     Signals.onTermination { end.yield(nil) }
