@@ -4,7 +4,9 @@ import configparser
 import contextlib
 import json
 import os
+import pathlib
 import subprocess
+import sys
 
 import pytest
 
@@ -22,12 +24,39 @@ def unit(name):
 def test_it_differs_from_the_single_service_only_in_its_paths():
     single, template = (dict(unit(f"streamsocial{kind}.service")["Service"]) for kind in ("", "@"))
     differences = {name for name in single | template if single.get(name) != template.get(name)}
-    assert differences == {"execstart", "statedirectory"}
+    assert differences == {"execstartpre", "execstart", "statedirectory"}
 
 
 def test_the_single_service_waits_for_the_disk_of_the_example() -> None:
     mount = unit("streamsocial.service")["Unit"]["RequiresMountsFor"]
     assert f"log.dirs={mount}" in (ROOT / "deploy/server.properties").read_text().splitlines()
+
+
+@pytest.mark.skipif(sys.platform != "linux", reason="needs findmnt")
+@pytest.mark.parametrize("is_in_fstab", [True, False])
+def test_a_service_waits_for_the_disk_of_any_log_directory(tmp_path: pathlib.Path, is_in_fstab: bool) -> None:
+    """A file stands for the mount, and the first `sleep` ends the script."""
+    disk, settings, fstab = tmp_path / "disk", tmp_path / "server.properties", tmp_path / "fstab"
+    disk.mkdir()
+    (tmp_path / "link").symlink_to(disk)
+    settings.write_text(f"log.dirs=/var/lib/streamsocial\r\n log.dirs = {tmp_path}/link/kafka \r\n")
+    fstab.write_text(f"none {disk} tmpfs nofail 0 0\n" * is_in_fstab)
+    for name, text in (("mountpoint", 'test -e "$2/mounted"'), ("sleep", "exit 75")):
+        (tmp_path / name).write_text(f"#!/bin/sh\n{text}\n")
+        (tmp_path / name).chmod(0o755)
+    variables = {"PATH": f"{tmp_path}:{os.defpath}", "STATE_DIRECTORY": str(tmp_path), "LIBMOUNT_FSTAB": str(fstab)}
+
+    def waits() -> bool:
+        return {0: False, 75: True}[subprocess.call([ROOT / "deploy/wait-for-disk", settings], env=variables)]
+
+    assert waits() == is_in_fstab
+    (disk / "mounted").touch()
+    assert not waits()
+    (disk / "mounted").unlink()
+    assert waits()
+    (disk / "kafka").mkdir()
+    (disk / "kafka/meta.properties").touch()
+    assert waits() == is_in_fstab
 
 
 @pytest.mark.long
