@@ -23,7 +23,8 @@ x-program: &program
 
 x-health: &health
   interval: 2s
-  timeout: 3s
+  # It includes the time that the engine needs to start the check, which is seconds on a busy machine.
+  timeout: 30s
   retries: 5
   start_period: 60s
 

@@ -52,7 +52,7 @@ VOLUME /var/lib/streamsocial
 # Clients, controllers, metrics and health, dashboard, gateway.
 EXPOSE 9092 9102 9404 8080 8081
 # This checks that the broker serves clients, not only that it runs.
-HEALTHCHECK --interval=5s --timeout=3s --start-period=60s --retries=3 CMD ["health-check", "9404", "/health/ready"]
+HEALTHCHECK --interval=5s --timeout=30s --start-period=60s --retries=3 CMD ["health-check", "9404", "/health/ready"]
 STOPSIGNAL SIGTERM
 # Process 1 ignores signals that it has no handler for, and must collect orphans. So tini takes that place.
 ENTRYPOINT ["tini", "--"]

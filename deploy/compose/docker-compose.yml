@@ -20,7 +20,7 @@ x-broker: &broker
   healthcheck:
     test: [CMD, health-check, '9404', /health/ready]
     interval: 2s
-    timeout: 3s
+    timeout: 30s
     retries: 5
     start_period: 60s
 
@@ -86,7 +86,7 @@ services:
     healthcheck:
       test: [CMD, health-check, '8080', /health/live]
       interval: 5s
-      timeout: 3s
+      timeout: 30s
       retries: 5
       start_period: 10s
 
@@ -107,7 +107,7 @@ services:
     healthcheck:
       test: [CMD, wget, -q, -O, /dev/null, 'http://127.0.0.1:9090/-/ready']
       interval: 5s
-      timeout: 3s
+      timeout: 30s
       retries: 5
       start_period: 10s
 
@@ -131,7 +131,7 @@ services:
     healthcheck:
       test: [CMD, wget, -q, -O, /dev/null, 'http://127.0.0.1:3000/api/health']
       interval: 5s
-      timeout: 3s
+      timeout: 30s
       retries: 10
       start_period: 20s
 
