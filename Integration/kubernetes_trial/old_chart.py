@@ -31,8 +31,10 @@ def upgrade_and_roll_back(folder: pathlib.Path) -> None:
     helm("upgrade", CHART, "--reuse-values")
     helm("upgrade", CHART, "--reuse-values")
     release.change_secret(NAME, "token-key", "rotated")
-    expect_refusal("revoked passwords", lambda: helm("rollback", 1, "--force-conflicts"))
-    helm("upgrade", old, "--reuse-values")
+    expect_refusal("Downgrade_to_0_5", lambda: helm("rollback", 1, "--force-conflicts"))
+    # Helm leaves a refused rollback pending.
+    helm("rollback", 3)
+    helm("upgrade", old, "--reuse-values", "--no-hooks")
     assert release.secret("token-key", NAME) == "rotated", "a revoked key is back"
     assert kubectl("exec", f"{NAME}-0", "--", "streamsocial", "consume", "posts", "-e", "--values") == "hello\n"
     run("helm", "uninstall", NAME, "--namespace", release.NAMESPACE)

@@ -321,3 +321,36 @@ def test_a_dropped_setting_deletes_no_data(
     variables |= {"SETTINGS": str(tmp_path), "PATH": f"{tmp_path}:{os.defpath}"}
     ended = subprocess.run(["bash", CHART / "files/prepare-change"], env=variables, capture_output=True, check=False)
     assert bool(ended.returncode) == (b"would delete data" in ended.stderr) == is_refused, ended.stderr
+    assert bool(reinstall(tmp_path, {"brokers.settings": before}, {"brokers.settings": after})) == is_refused
+
+
+def reinstall(folder: pathlib.Path, *all_values: dict[str, object]) -> str:
+    """Starts a pod on one volume with each of the values. Returns why the last one refuses, also after a restart."""
+    (folder / "streamsocial-broker").symlink_to(str(shutil.which("echo")))
+    (folder / "data").mkdir()
+    (folder / "data/meta.properties").touch()
+    for values in all_values:
+        objects = render(in_json=values)
+        for name, text in objects["ConfigMap", "kafka"]["data"].items():
+            (folder / name).write_text(text)
+        [container] = pods(objects)["StatefulSet", "kafka"]["spec"]["containers"]
+        variables = {one["name"]: one.get("value", "kafka-0") for one in container["env"]}
+        variables |= {"VOLUME": str(folder), "PATH": f"{folder}:{os.defpath}"}
+        for _ in range(2):
+            ended = subprocess.run(["bash", folder / "start-node"], env=variables, capture_output=True, check=False)
+    assert bool(ended.stdout) != bool(ended.stderr), ended
+    return ended.stderr.decode()
+
+
+@pytest.mark.parametrize("after", [{}, {"logins.enabled": False}, {"logins.enabled": True}])
+def test_forgotten_values_do_not_turn_authentication_off(tmp_path: pathlib.Path, after: dict[str, object]) -> None:
+    assert bool(reinstall(tmp_path, {"logins.enabled": True}, after)) == (not after)
+
+
+def test_a_forgotten_secret_brings_no_old_passwords_back(tmp_path: pathlib.Path) -> None:
+    for name, text in render("existingSecret=own")["ConfigMap", "kafka"]["data"].items():
+        (tmp_path / name).write_text(text)
+    [job] = pods(render())["Job", "kafka-prepare"]["spec"]["containers"]
+    variables = {one["name"]: one["value"] for one in job["env"]} | {"SETTINGS": str(tmp_path), "PATH": os.defpath}
+    ended = subprocess.run(["bash", CHART / "files/prepare-change"], env=variables, capture_output=True, check=False)
+    assert ended.returncode and b"existingSecret=own is missing" in ended.stderr, ended.stderr

@@ -43,8 +43,7 @@ brokers:
   onePerMachine: false
   # Lets a drain of Kubernetes' machines evict only one broker at a time, and only while all others are in sync.
   disruptionBudget: true
-  # Refuses `kubectl scale`, which would stop brokers without draining them, and a rollback to revoked passwords in a
-  # revision of 0.5. These policies belong to no namespace.
+  # Refuses `kubectl scale`, which would stop brokers without draining them. This policy belongs to no namespace.
   guardScale: true
   # For files and variables that `settings` names.
   env: []
@@ -72,8 +71,8 @@ tls:
   authorityKey: ca.crt
 
 # Clients log in with SCRAM-SHA-512, and need rights. The user `admin` may do everything.
-logins:
-  enabled: false
+# `enabled: true` turns that on. Once it was on, only an explicit `enabled: false` turns it off.
+logins: {}
 
 # A secret of your own with admin-password, node-password, dashboard-token and token-key. Empty: the chart makes one.
 existingSecret: ""

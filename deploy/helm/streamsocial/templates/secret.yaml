@@ -28,30 +28,4 @@ metadata:
 {{- range $key, $text := $new }}{{ $_ := set $data $key (b64enc $text) }}{{ end }}
 data: {{ toJson $data }}
 {{- end }}
-
-{{- /* A rollback to such a revision runs none of this chart's checks, so only Kubernetes can refuse it. */}}
-{{- $policy := printf "streamsocial.%s.%s.passwords" .Release.Namespace $name }}
-{{- if and .Values.brokers.guardScale (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/ValidatingAdmissionPolicy") }}
-{{- if or (include "streamsocial.upgradesOldChart" .) (lookup "admissionregistration.k8s.io/v1" "ValidatingAdmissionPolicy" "" $policy) }}
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicy
-metadata: {name: {{ $policy }}}
-spec:
-  matchConstraints:
-    namespaceSelector: {matchLabels: {kubernetes.io/metadata.name: {{ quote .Release.Namespace }}}}
-    resourceRules:
-      - {apiGroups: [""], apiVersions: [v1], operations: [UPDATE], resources: [secrets], resourceNames: [{{ quote $name }}]}
-  validations:
-    - expression: "!has(request.options.fieldManager) || !request.options.fieldManager.startsWith('helm') || object.data == oldObject.data"
-      message: this revision has revoked passwords. Finish the downgrade with `helm upgrade` and the old chart
----
-apiVersion: admissionregistration.k8s.io/v1
-kind: ValidatingAdmissionPolicyBinding
-metadata: {name: {{ $policy }}}
-spec:
-  policyName: {{ $policy }}
-  validationActions: [Deny]
-{{- end }}
-{{- end }}
 {{- end }}

@@ -9,9 +9,15 @@ data:
     {{- include "streamsocial.clientProperties" . | nindent 4 }}
   start-node: |
     {{- .Files.Get "files/start-node" | trim | nindent 4 }}
+  check-retention: |
+    {{- .Files.Get "files/check-retention" | trim | nindent 4 }}
   find-rack: |
     {{- .Files.Get "files/find-rack" | trim | nindent 4 }}
   # The next upgrade's job compares its own values with these.
-  replicas: {{ quote .Values.brokers.replicas }}
+  brokers: {{ quote .Values.brokers.replicas }}
+  secret: {{ include "streamsocial.secret" . | quote }}
   storage: {{ include "streamsocial.storage" . | quote }}
   pod-checksum: {{ include "streamsocial.brokerPod" . | sha256sum | quote }}
+  # Revisions before 0.6 contain passwords, and do not check the retention. A rollback to one runs only its own job,
+  # which expects a number here, and so fails with this text before anything has changed.
+  replicas: Refused__see_Downgrade_to_0_5_in_the_release_notes
