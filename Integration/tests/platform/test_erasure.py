@@ -422,3 +422,19 @@ def test_a_deleted_account_leaves_the_model_for_recommendations(start_cluster):
     machine.gateway.post({"type": "account_deleted", "user_id": "leavingfan"})
     erase(machine)
     assert not is_in_model()
+
+
+@pytest.mark.long
+@pytest.mark.embedded_only
+def test_an_erasure_on_postgres_names_former_sqlite_files(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1)
+    former = tmp_path / "platform" / "timeline"
+    former.mkdir(parents=True)
+    (former / "user-actions-0.1.db").touch()
+    with contextlib.ExitStack() as stack:
+        server = stack.enter_context(contextlib.closing(Postgres(free_port())))
+        machine = Machine(tmp_path, free_port(), cluster.bootstrap, address(server.port) + "?connect_timeout=30")
+        stack.callback(machine.down)
+        machine.up()
+        machine.verify()
+        assert erase(machine)["former_results"] == [str(former)]

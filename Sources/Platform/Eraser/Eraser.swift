@@ -26,6 +26,8 @@ package struct Eraser: Sendable {
     package var clustersWithDetachedBucket: [String] = []
     /// The URLs of the buckets that were replaced by another one.
     package var formerBuckets: [String] = []
+    /// The folders with SQLite results of a platform that now uses PostgreSQL.
+    package var formerResults: [String] = []
 
     /// The addresses of the buckets in which the erased records stay as old versions.
     package var bucketsWithVersions: [String] {
@@ -44,6 +46,11 @@ package struct Eraser: Sendable {
         places.append(
           "in any backup that is left at the former bucket URL \(formerBuckets.joined(separator: " and ")). "
             + "See docs/guides/erasure.md#former-buckets")
+      }
+      if !formerResults.isEmpty {
+        places.append(
+          "in the SQLite files of \(formerResults.joined(separator: ", ")). "
+            + "Delete these folders if the platform now uses only PostgreSQL")
       }
       if !bucketsWithVersions.isEmpty {
         places.append(
@@ -100,6 +107,10 @@ package struct Eraser: Sendable {
     let former = try site.formerBuckets()
     report.clustersWithDetachedBucket = former.filter(\.buckets.isDetached).map(\.servers)
     report.formerBuckets = Set(former.flatMap(\.buckets.urls)).sorted()
+    if options.results.database != nil {
+      let folders = Sink.allCases.map { SinkDirectory(options.directory, $0) }
+      report.formerResults = try folders.filter { try !$0.generations().isEmpty }.map(\.path)
+    }
     // An erasure may take hours.
     try site.checkDeadLetters()
     return report

@@ -134,7 +134,7 @@ enum EraseCommand {
       "standby": report.isStandby.json, "buckets_with_old_versions": report.bucketsWithVersions.json,
       "reports_with_evidence": report.reportsWithEvidence.json,
       "clusters_with_detached_bucket": report.clustersWithDetachedBucket.json,
-      "former_buckets": report.formerBuckets.json,
+      "former_buckets": report.formerBuckets.json, "former_results": report.formerResults.json,
     ]
   }
 }
