@@ -27,8 +27,13 @@ public final class HistoryImport {
     mutating func add(_ new: [Event]) { events += new.map { ($0, $0.json) } }
 
     mutating func reject(_ file: ImportFile, line: Int, _ mistake: Mistake) {
-      rejections.append(
-        Rejection(file: file.source.name, line: line, reason: mistake.reason, isHidden: mistake.isHidden))
+      var rejection = Rejection(file: file.source.name, line: line, reason: mistake.reason, isHidden: mistake.isHidden)
+      if file.sparedLines.contains(line) {
+        rejection.isHidden = false
+        rejection.reason += ". It is not deleted, because a newer export may have published it. "
+        rejection.reason += "If this is the newest, add --allow-delete"
+      }
+      rejections.append(rejection)
     }
   }
 
@@ -121,6 +126,7 @@ public final class HistoryImport {
     }
     plan.questions += files.compactMap { $0.questionAboutUserID(among: files) }
     for (file, summary) in zip(files, plan.files) { plan.meanings.add(file.columns, summary, plan.questions) }
+    if plan.questions.isEmpty { plan.questions = try RowCheck(files: files, ledger: ledger).questions() }
     if plan.questions.isEmpty {
       let check = CompletenessCheck(files: files, emptyFiles: plan.emptyFiles, ledger: ledger, options: options)
       let history = HistoryCheck(files: files, ledger: ledger, options: options)
@@ -132,8 +138,10 @@ public final class HistoryImport {
     }
     if plan.questions.isEmpty { plan.notes += options.meanings.notesOnUnlistedColumns(files) }
     plan.keptHidden = try ledger.keptHiddenCount()
-    // Mentions in posts need the handles.
-    return files.filter { $0.columns.usualType == .profile } + files.filter { $0.columns.usualType != .profile }
+    // Mentions in posts need the handles, and an interrupted import must not leave posts without the blocks.
+    let others = files.filter { $0.columns.usualType != .profile }
+    return files.filter { $0.columns.usualType == .profile } + others.filter { $0.types.contains(.block) }
+      + others.filter { !$0.types.contains(.block) }
   }
 
   private func prepareSteps(_ files: [ImportFile], _ options: ImportOptions) throws {
@@ -154,15 +162,15 @@ public final class HistoryImport {
     if try ledger.knows("imported") {
       let withdrawal = try Withdrawal(ledger, options)
       for file in files where file.hasMarks {
-        addStep(reading: file, namesMistakes: false) { row, _, output in
-          guard let event = try withdrawal.undo(row, in: file), try !undone.add(event) else { return }
+        addStep(reading: file, namesMistakes: false) { row, line, output in
+          guard let event = try withdrawal.undo(row, line: line, in: file), try !undone.add(event) else { return }
           output.add([event])
         }
       }
       addStep(writing: withdrawal.nextDeletions)
     }
     addStep(writing: ledger.hiddenUsers.nextEvents)
-    let conversion = try Conversion(files, ledger, undone, edits, now: options.now)
+    let conversion = try Conversion(files, ledger, undone, edits)
     for (number, file) in files.enumerated() {
       addStep(reading: file, namesMistakes: true) { try conversion.convert($0, file: number, line: $1, into: &$2) }
     }

@@ -22,6 +22,9 @@ final class ImportFile {
   private(set) var statesAttachments = false
   /// The keys of the columns by which earlier imports left out posts that this file would publish.
   private(set) var formerMarks: Set<String> = []
+  private(set) var mayNameHandles = false
+  /// The hidden lines that delete nothing, because the file may be an older export.
+  var sparedLines: Set<Int> = []
   private var secondUserID: FileColumn?
   /// Whether it would publish a user whom a newer file has marked.
   private var isOutdated = false
@@ -38,16 +41,22 @@ final class ImportFile {
 
   func reader() -> RowReader { RowReader(source, columns, layout) }
 
-  /// Reads the valid rows again, with ids in place of handles. Call it after all files were surveyed.
-  func eachDraft(_ ledger: Ledger, _ body: (Draft, Row, _ line: Int) throws -> Void) throws {
+  /// Reads the well-formed rows again.
+  func eachRow(_ body: (Row, _ line: Int) throws -> Void) throws {
     let reader = reader()
     while let rows = try reader.next() {
       for (line, found) in rows {
-        guard var fields = try? found.get(), var row = try? columns.row(&fields) else { continue }
-        try ledger.replaceHandles(in: &row)
-        guard let draft = try? Draft(row, in: self) else { continue }
-        try body(draft, row, line)
+        if var fields = try? found.get(), let row = try? columns.row(&fields) { try body(row, line) }
       }
+    }
+  }
+
+  /// Reads the valid rows again, with ids in place of handles. Call it after all files were surveyed.
+  func eachDraft(_ ledger: Ledger, _ body: (Draft, Row, _ line: Int) throws -> Void) throws {
+    try eachRow { written, line in
+      var row = written
+      try ledger.handles.replace(in: &row)
+      if let draft = try? Draft(row, in: self) { try body(draft, row, line) }
     }
   }
 
@@ -100,7 +109,7 @@ final class ImportFile {
         do {
           var fields = try found.get()
           let row = try columns.row(&fields)
-          survey.add(row, fields)
+          survey.add(row, fields, line: line)
           try learn(from: row, fields, ledger)
         } catch let mistake as Mistake { survey.addBroken(line: line, mistake) }
       }
@@ -123,8 +132,11 @@ final class ImportFile {
 
   /// Throws if a row that protects somebody would be rejected.
   private func checkProtection(_ row: Row) throws(Mistake) {
-    guard let type = row.type, type.protects, type.hasTarget, row.mark == nil else { return }
-    do throws(Mistake) { _ = try Draft(row, in: self).event(EventID(atLeast: 0), about: nil) } catch {
+    guard let type = row.type, type.protects, type != .profile, row.mark == nil else { return }
+    do throws(Mistake) {
+      let draft = try Draft(row, in: self)
+      if type.hasTarget { _ = try draft.event(EventID(atLeast: 0), about: nil) }
+    } catch {
       var mistake = error
       mistake.typeName = type.rawValue
       throw mistake
@@ -134,6 +146,7 @@ final class ImportFile {
   private func learn(from row: Row, _ fields: [Field], _ ledger: Ledger) throws {
     if let type = row.type { types.insert(type) }
     try checkProtection(row)
+    if !mayNameHandles { mayNameHandles = !Handles.candidates(in: row).isEmpty }
     // A time that begins with its year says nothing about the order of day and month.
     if let time = Draft.time(of: row), !time.utf8.prefix(4).allSatisfy({ (48...57).contains($0) }) {
       _ = try? times.milliseconds(time)
@@ -164,7 +177,9 @@ final class ImportFile {
       }
     }
     guard row.type == .profile, let user = try? Draft.actor(of: row) else { return }
-    if let handle = row[.handle] { try ledger.add(handle: handle, of: user, isDeleted: row.mark?.weight == .deleted) }
+    if let handle = row[.handle] {
+      try ledger.handles.add(handle, of: user, isDeleted: row.mark?.weight == .deleted || ledger.deletions.has(user))
+    }
     try ledger.roster.add(user, fields, in: self)
     try ProfileParts.note(row, of: user, in: ledger.file)
     if row.mark == nil { try show(user, by: fields, ledger) }
@@ -222,6 +237,10 @@ final class ImportFile {
         : "is no time that can be read. Write it like 2021-03-05 15:04:05 or 2021-03-05T15:04:05+01:00"
       throw Mistake("created_at: \(Mistake.quoted(text)) \(problem)")
     }
+  }
+
+  func requirePast(_ time: Int64) throws(Mistake) {
+    if time > columns.options.now + 5 * 60_000 { throw Mistake("created_at: is in the future. Is --time-zone right?") }
   }
 
   /// The post or comment that a row is about.

@@ -17,6 +17,11 @@ public struct ImportPlan: Sendable {
     public var answers: [Answer] = []
     /// The column that it is about.
     var column: String?
+
+    static func brokenProtection(in file: String, line: Int, _ reason: String) -> Question {
+      Question(
+        file: file, text: "line \(line) may be a block or a deletion, so it must be corrected or removed: \(reason)")
+    }
   }
 
   public struct Answer: Sendable {

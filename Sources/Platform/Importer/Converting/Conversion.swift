@@ -18,19 +18,17 @@ final class Conversion {
   private let undone: UndoneBonds
   private let edits: LaterEdits
   private var changedRows: ChangedRows
-  private let now: Int64
   /// Whether the ledger of earlier imports is lost. Up to release 0.4, nothing else knew the hidden users.
   private let lacksHiddenUsers: Bool
   private var round = Round.files
   /// Nil until it is needed.
   private var idsOverlap: Bool?
 
-  init(_ files: [ImportFile], _ ledger: Ledger, _ undone: UndoneBonds, _ edits: LaterEdits, now: Int64) throws {
+  init(_ files: [ImportFile], _ ledger: Ledger, _ undone: UndoneBonds, _ edits: LaterEdits) throws {
     self.files = files
     self.ledger = ledger
     self.undone = undone
     self.edits = edits
-    self.now = now
     changedRows = ChangedRows(ledger.file, edits)
     waiting = try WaitingRows(ledger.file)
     lacksHiddenUsers = try ledger.knows("inherited")
@@ -57,7 +55,7 @@ final class Conversion {
     let file = files[number]
     var row = written
     do {
-      if round == .files { try ledger.replaceHandles(in: &row) }
+      if round == .files { try ledger.handles.replace(in: &row) }
       if let event = try reservation(row, in: file) { output.add([event]) }
       let draft = try publicDraft(row, in: file)
       let id = try id(of: draft, row, in: file)
@@ -111,7 +109,7 @@ final class Conversion {
       if !file.columns.options.allowsPublishing, !ledger.privateUsers.isEmpty {
         try requireSameAudience(draft.event(id, about: about), draft, row, in: file)
       }
-      guard let (event, value) = try accept(draft, row, id: id, about: about) else { return }
+      guard let (event, value) = try accept(draft, row, in: file, id: id, about: about) else { return }
       if event.writing != nil { try edits.requireCurrent(event, from: file) }
       output.events.append((event, value))
       try ledger.privateUsers.noteWriting(event)
@@ -198,9 +196,7 @@ final class Conversion {
       let time = try file.time(of: row)
       if time == nil, draft.needsTime, !draft.hasEventID { throw Mistake("created_at: is missing") }
       let id = draft.id(at: time)
-      guard id.milliseconds <= now + 5 * 60_000 else {
-        throw Mistake("created_at: is in the future. Is --time-zone right?")
-      }
+      try file.requirePast(id.milliseconds)
       return id
     } catch {
       // A wrong time must not cost a user's protection.
@@ -245,10 +241,12 @@ final class Conversion {
   }
 
   /// Nil if the row has nothing to store.
-  private func accept(_ draft: Draft, _ row: Row, id: EventID, about: PostID?) throws -> (Event, [UInt8])? {
+  private func accept(_ draft: Draft, _ row: Row, in file: ImportFile, id: EventID, about: PostID?) throws
+    -> (Event, [UInt8])?
+  {
     var event = try draft.event(id, about: about)
     if case .profile(let given) = event.action {
-      guard let parts = try profiles.parts(given, of: event, row) else { return nil }
+      guard let parts = try profiles.parts(given, of: event, row, exported: file.exported) else { return nil }
       event.action = .profile(parts)
     }
     let value = event.json

@@ -12,6 +12,7 @@ final class Ledger {
   let hiddenUsers: HiddenUsers
   let privateUsers: PrivateUsers
   let roster: UserRoster
+  let handles: Handles
   let missingFollowers: MissingFollowers
   /// Most imports hide nothing, and then need no look-ups.
   private var hasHiddenPosts = false
@@ -26,6 +27,7 @@ final class Ledger {
     hiddenUsers = try HiddenUsers(file, options)
     privateUsers = try PrivateUsers(file, options.platform)
     roster = try UserRoster(file)
+    handles = try Handles(file)
     missingFollowers = try MissingFollowers(file)
     hasMarkedPosts = try file.has("SELECT 1 FROM marked_post")
     hasDeletedPosts = try file.has("SELECT 1 FROM deleted")
@@ -150,34 +152,6 @@ final class Ledger {
   }
 
   // MARK: - Users
-
-  func add(handle: String, of user: UserID, isDeleted: Bool) throws {
-    let isGone = try isDeleted || deletions.has(user)
-    for name in Self.names(of: handle) {
-      try file.run(
-        "INSERT OR IGNORE INTO user VALUES (?, ?)", isGone ? Pseudonym.of(key: name) : name, user.description)
-    }
-  }
-
-  /// The exact spelling comes first.
-  private static func names(of handle: String) -> [String] { [handle, "@" + handle.lowercased().trimmingPrefix("@")] }
-
-  /// A row may name people by the handles that their own rows have.
-  func replaceHandles(in row: inout Row) throws {
-    guard row.type != .profile else { return }
-    for column in [Column.user, .follower, .target] {
-      let isUnnamed = column == .user && row[.user] ?? row[.follower] == nil
-      guard let handle = isUnnamed ? row[.handle] : row.mayBeHandle(column) ? row[column] : nil,
-        isUnnamed || UserID(handle)?.isNumber != true
-      else { continue }
-      for name in Self.names(of: handle) {
-        let sql: StaticString = "SELECT id FROM user WHERE handle = ?"
-        guard let user = try file.run(sql, name) ?? file.run(sql, Pseudonym.of(key: name)) else { continue }
-        row.set((column, 0), to: user)
-        break
-      }
-    }
-  }
 
   /// Something of this user is published, so a later export may have to take it back.
   func noteMember(_ user: UserID) throws {

@@ -25,6 +25,7 @@ final class PrivateUsers {
     try file.run("CREATE TEMP TABLE newly_public(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try file.run("CREATE TEMP TABLE outdated_user(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try file.run("CREATE TEMP TABLE own_lock(id TEXT PRIMARY KEY) WITHOUT ROWID")
+    try file.run("CREATE TEMP TABLE request(guest TEXT, owner TEXT, PRIMARY KEY (guest, owner)) WITHOUT ROWID")
     try PlatformState.forAll(platform.eachLock) { lock in
       guard lock.id.milliseconds == 0 else {
         try file.run("INSERT OR IGNORE INTO own_lock VALUES (?)", lock.user.description)
@@ -86,6 +87,11 @@ final class PrivateUsers {
       """
     try file.run(sql, number: exported)
     hasOutdated = file.changes > 0
+  }
+
+  /// Notes a pending follow, which a later export may accept.
+  func noteRequest(of guest: UserID, to owner: UserID) throws {
+    try file.run("INSERT OR IGNORE INTO request VALUES (?, ?)", guest.description, owner.description)
   }
 
   func has(_ user: UserID) throws -> Bool { try lockID(of: user) != nil }
@@ -180,7 +186,9 @@ final class PrivateUsers {
     guard event.type == .follow || event.type == .unfollow, let owner = event.other, try has(owner) else { return nil }
     let isOutdated = try hasOutdated && file.has("SELECT 1 FROM outdated_user WHERE id = ?", owner.description)
     if isOutdated, event.type == .follow { return nil }
-    let time = event.id.milliseconds + (isWithdrawal ? 1 : 0)
+    let request: StaticString = "SELECT 1 FROM request WHERE guest = ? AND owner = ?"
+    let isFinal = try isWithdrawal && file.run(request, event.user.description, owner.description) == nil
+    let time = event.id.milliseconds + (isFinal ? 1 : 0)
     let id = EventID(milliseconds: time, random: (~event.id.bits.high, event.id.bits.low))
     return .imported(id, owner, event.type == .follow ? .acceptFollower(event.user) : .removeFollower(event.user))
   }

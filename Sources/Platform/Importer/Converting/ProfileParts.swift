@@ -1,3 +1,4 @@
+import Primitives
 import Social
 
 /// Decides what an empty field in a user's row means.
@@ -29,10 +30,13 @@ struct ProfileParts {
   }
 
   /// The parts for the row's event. Nil if it needs none.
-  func parts(_ given: [ProfileField: String], of event: Event, _ row: Row) throws -> [ProfileField: String]? {
+  func parts(_ given: [ProfileField: String], of event: Event, _ row: Row, exported: Int64) throws
+    -> [ProfileField: String]?
+  {
     let user = event.user.description
     let filled = Self.bits { given[$0.field] != nil }
     let key = "\(user)\t\(event.id)\t\(Self.bits { row.has($0.column) })\(row.has(.handle) ? "h" : "")"
+    try recordVersion(given, key: key, exported: exported)
     var parts = given
     if isRepeated {
       let living = try file.run("SELECT parts FROM newly_described WHERE user = ?", user).flatMap { Int64($0) } ?? 0
@@ -47,6 +51,24 @@ struct ProfileParts {
     // An event needs a part. An empty name would replace the name that another file has given.
     let named: StaticString = "SELECT 1 FROM described WHERE row > ?1 || char(9) AND row < ?1 || char(10) AND parts & 1"
     return try lacksNames || file.has(named, user) ? nil : [.name: ""]
+  }
+
+  /// Throws if a newer file had other values in the same row. The user may have removed the older ones.
+  private func recordVersion(_ given: [ProfileField: String], key: String, exported: Int64) throws {
+    var hash = ContentHash()
+    for field in ProfileField.allCases {
+      hash.add((given[field] ?? "").utf8)
+      hash.add(0xff)
+    }
+    let sql: StaticString = """
+      INSERT INTO profile_content VALUES (?1, ?2, ?3)
+      ON CONFLICT DO UPDATE SET hash = ?2, exported = max(exported, ?3) WHERE hash = ?2 OR exported <= ?3
+      """
+    try file.run(sql, key, String(hash.value, radix: 36), number: exported)
+    guard file.changes == 0 else { return }
+    throw Mistake(
+      "a newer file has given the user another profile, which stays. "
+        + "If this file is the newer export, renew its time with `touch`, and import it again")
   }
 
   private static func bits(_ isSet: ((field: ProfileField, column: Column)) -> Bool) -> Int64 {

@@ -7,12 +7,14 @@ final class Withdrawal {
   private let ledger: Ledger
   private let now: Int64
   private let platform: PlatformState
+  private let age: ExportAge
   private var hasCollected = false
 
   init(_ ledger: Ledger, _ options: ImportOptions) throws {
     self.ledger = ledger
     now = options.now
     platform = options.platform
+    age = try ExportAge(ledger, options)
     try ledger.file.run("CREATE TEMP TABLE leaving_user(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try ledger.file.run("CREATE TEMP TABLE leaving_post(id TEXT PRIMARY KEY) WITHOUT ROWID")
   }
@@ -21,7 +23,7 @@ final class Withdrawal {
   static func fact(thatIsPublic value: String, in column: String) -> String { "public \(column)=\(value)" }
 
   /// The event that undoes a hidden row. Posts are only noted, for `nextDeletions`.
-  func undo(_ written: Row, in file: ImportFile) throws -> Event? {
+  func undo(_ written: Row, line: Int, in file: ImportFile) throws -> Event? {
     guard let mark = written.mark, let type = written.type, try isCertain(mark, type) else { return nil }
     // Its id is one of another table.
     if file.columns.reference(describedBy: mark.column, type) != nil { return nil }
@@ -31,13 +33,13 @@ final class Withdrawal {
       return nil
     }
     var row = written
-    try ledger.replaceHandles(in: &row)
+    try ledger.handles.replace(in: &row)
     let draft = try? Draft(row, in: file)
     if row[.shared] == nil || draft?.own != nil, let (id, kind) = try Draft.ownID(of: row) {
       guard let post = try ledger.post(id, kind) ?? inherited(draft, row, in: file) else { return nil }
       // Apps often remove the author from a deleted post. With another author and time, it is another table's row.
       if try post.author == (try? Draft.actor(of: row)) || post.id.milliseconds == file.time(of: row) {
-        try delete(post)
+        try delete(post, by: mark, line: line, in: file)
       }
       return nil
     }
@@ -48,9 +50,20 @@ final class Withdrawal {
     let id = draft.id(at: type == .profile ? try? file.time(of: row) : try file.time(of: row))
     if draft.isUnnamed {
       let guess = ledger.file.lacksUnnamedPosts ? PostID(author: draft.user, id: id) : nil
-      if let post = try UnnamedPosts(file: ledger.file).find(id, row) ?? guess { try delete(post) }
+      if let post = try UnnamedPosts(file: ledger.file).find(id, row) ?? guess {
+        try delete(post, isShare: draft.type == .share, by: mark, line: line, in: file)
+      }
       return nil
     }
+    if type == .profile, mark.weight == .deleted, try ledger.isMember(draft.user),
+      try age.mayBeOutdated(file, deleting: draft.user)
+    {
+      // A suspension hides as much, and can be undone.
+      try ledger.hiddenUsers.confirm(draft.user)
+      file.sparedLines.insert(line)
+      return nil
+    }
+    if let owner = draft.followed, mark.isPending { try ledger.privateUsers.noteRequest(of: draft.user, to: owner) }
     // With the row's own time, it undoes nothing that the user has done since.
     return try opposite(of: draft, mark).map { event($0, by: draft.user, undoing: id, at: min(now, id.milliseconds)) }
   }
@@ -66,7 +79,7 @@ final class Withdrawal {
   /// A deletion is for ever. So a mistyped `--public`, or one that selects another part of a file, must cause none.
   private func isCertain(_ mark: Mark, _ type: EventType) throws -> Bool {
     guard mark.weight == .unlisted else { return mark.weight != .doubtful }
-    if mark.isUsuallyPublic(in: type) { return false }
+    if mark.isUsuallyPublic(in: type) || mark.column.isPlaceholderTime(mark.value) { return false }
     let value = Vocabulary.isEmpty(mark.value) ? "NULL" : mark.value
     if try ledger.knows(Self.fact(thatIsPublic: value, in: mark.column.key)) { return false }
     let values = mark.column.publicValues(for: type)?.values ?? []
@@ -91,8 +104,12 @@ final class Withdrawal {
     }
   }
 
-  private func delete(_ post: PostID) throws {
-    try ledger.file.run("INSERT OR IGNORE INTO leaving_post VALUES (?)", post.description)
+  private func delete(_ post: PostID, isShare: Bool = false, by mark: Mark, line: Int, in file: ImportFile) throws {
+    if try age.mayBeOutdated(file, hiding: post, isShare: isShare, by: mark) {
+      file.sparedLines.insert(line)
+    } else {
+      try ledger.file.run("INSERT OR IGNORE INTO leaving_post VALUES (?)", post.description)
+    }
   }
 
   /// Call it after the last row, until it returns none.

@@ -33,7 +33,11 @@ struct FileSurvey {
 
   init(_ name: String, _ columns: FileColumns) { (self.name, self.columns) = (name, columns) }
 
-  mutating func add(_ row: Row, _ fields: [Field]) {
+  mutating func add(_ row: Row, _ fields: [Field], line: Int) {
+    if firstBrokenProtection == nil, let type = row[.type], isUnsupportedProtection(type, in: row) {
+      let advice = "Use block, unfollow or delete, or mark the row of the user or post with is_private or hidden"
+      firstBrokenProtection = (line, "type: \(Mistake.quoted(type)) cannot be imported. " + advice)
+    }
     if row.mark?.contradictsRule == true { contradiction = contradiction ?? row.mark }
     if !mayLoseProtection { mayLoseProtection = isMistyped(row, fields) }
     guard let type = row.type else {
@@ -79,6 +83,16 @@ struct FileSurvey {
       mayHideUsers = true
     }
     firstBroken = firstBroken ?? (line, mistake.reason)
+  }
+
+  /// Whether a type such as `lock` or `post_removed` may hide other rows.
+  private func isUnsupportedProtection(_ type: String, in row: Row) -> Bool {
+    guard Draft.type(named: type) == nil else { return false }
+    // Other questions cover the kinds of users, and the values that `--type` overrides.
+    guard row.type == nil && columns.usualType != .profile || EventType(rawValue: type) != nil else { return false }
+    if columns.usualType == .block { return true }
+    let words = Vocabulary.words(in: type)
+    return Vocabulary.protecting.hasAny(of: words + [words.joined()]) || row[.text] == nil && words.last == "private"
   }
 
   private func isMistyped(_ row: Row, _ fields: [Field]) -> Bool {
@@ -172,10 +186,7 @@ struct FileSurvey {
   }
 
   private var questionAboutBrokenProtection: ImportPlan.Question? {
-    firstBrokenProtection.map { line, reason in
-      ImportPlan.Question(
-        file: name, text: "line \(line) may be a block or a deletion, so it must be corrected or removed: \(reason)")
-    }
+    firstBrokenProtection.map { .brokenProtection(in: name, line: $0.line, $0.reason) }
   }
 
   private var questionAboutContradiction: ImportPlan.Question? {

@@ -55,8 +55,7 @@ struct Mark {
     switch meaning {
     case .deleted, .isPrivate, .withdrawn:
       guard !Vocabulary.isFalse(value) else { return nil }
-      // Some apps have the start of Unix time or the end of all time for “never”.
-      let isTime = value.count(where: \.isNumber) >= 6 && !value.hasPrefix("1970-01-01") && !value.hasPrefix("9999")
+      let isTime = value.count(where: \.isNumber) >= 6 && !column.isPlaceholderTime(value)
       guard isTime || Vocabulary.isTrue(value) || column.key == "postpassword" else { return .doubtful }
       return meaning == .deleted && !column.isInner ? .deleted : .hidden
     case .isPublic:
@@ -91,6 +90,9 @@ struct Mark {
     if column.isWellKnown { return column.place?.column != .deleted }
     return Vocabulary.isTrue(value) || Vocabulary.isFalse(value) || Vocabulary.looksLikeTime(value)
   }
+
+  /// Whether it is the mark of a draft or a request, which a later export usually lifts.
+  var isPending: Bool { Vocabulary.pending.hasAny(of: Vocabulary.words(in: column.name + " " + value)) }
 
   /// Whether an import without `--public` would take the value for public, and ask nothing.
   func isUsuallyPublic(in type: EventType) -> Bool {

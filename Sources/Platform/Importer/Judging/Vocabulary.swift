@@ -30,6 +30,16 @@ enum Vocabulary {
   static let hiddenStates: List = """
     auto-draft banned deleted draft future hidden inherit pending private removed scheduled spam suspended trash
     """
+  /// In a value or a column's name, these say that a row waits for its publication or approval.
+  static let pending: List = """
+    accepted approved confirmed draft future pending publish published requested review scheduled unapproved
+    """
+  /// In the type of an event, these say that it hides something.
+  static let protecting: List = """
+    ban banned block blocked blocking deactivate deactivated delete deleted deletion destroy destroyed hidden hide lock
+    locked privacy protect protected removal remove removed suspend suspended suspension takedown unfollow unfollowed
+    unpublish unpublished visibility
+    """
   static let closedAudiences: List = "direct friend follower mutual member only limited"
   static let shownStates: List = """
     accepted active approved confirmed edited enabled followed following liked live mutual normal ok open posted
@@ -48,6 +58,7 @@ enum Vocabulary {
   private static let falses: Set = [
     "false", "f", "no", "n", "off", "falsch", "faux", "falso", "onwaar", "ложь", "nein", "non", "não", "нет", "\0",
   ]
+  private static let firstDays: Set<Substring> = ["0001-01-01", "0001-12-31", "0000-12-31"]
   private static let nones: Set = ["0", "0.0", "None", "NaN", "nan", "NaT", "NA", "nil"]
 
   static func isTrue(_ text: String) -> Bool { trues.contains(text.lowercased()) }
@@ -55,9 +66,9 @@ enum Vocabulary {
   static func isEmpty(_ text: String) -> Bool { text.isEmpty || text == "{}" || text == "[]" }
   static func isNone(_ text: String) -> Bool { nones.contains(text) }
 
-  /// MySQL, Go and .NET have their first date for “never”.
+  /// MySQL, Go and .NET have their first date for “never”. West of Greenwich, Go's is in the year before.
   static func isFalse(_ text: String) -> Bool {
-    guard text.utf8.count < 10 else { return text.hasPrefix("0000-00-00") || text.hasPrefix("0001-01-01") }
+    guard text.utf8.count < 10 else { return text.hasPrefix("0000-00-00") || firstDays.contains(text.prefix(10)) }
     return falses.contains(text.lowercased()) || isNone(text)
   }
 

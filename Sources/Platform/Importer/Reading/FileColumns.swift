@@ -68,6 +68,21 @@ final class FileColumn {
     return (try? times?.milliseconds(time)).map { $0 > options.now + 5 * 60_000 } ?? false
   }
 
+  /// Whether it is a time at which nothing can have been hidden. Apps write the start of an epoch or a distant future
+  /// for “never”, in any format and zone.
+  func isPlaceholderTime(_ text: String) -> Bool {
+    guard text.count(where: \.isNumber) >= 6, isWellKnown || Vocabulary.looksLikeTime(text) else { return false }
+    if text.hasPrefix("-") || text.hasPrefix("9999") { return true }
+    guard let time = try? times?.milliseconds(text) else {
+      let year = text.split { !$0.isNumber }.prefix(3).first { $0.count == 4 }.flatMap { Int($0) }
+      return year.map { !(1971..<2099).contains($0) } ?? false
+    }
+    let day: Int64 = 86_400_000
+    // A column such as `banned_until` has real times in the future.
+    let isAboutThePast = place?.column == .deleted || place?.column == .withdrawn && key.hasSuffix("edat")
+    return time < 2 * day || isAboutThePast && time > options.now + day
+  }
+
   func place(for type: EventType?) -> (column: Column, rank: Int)? { type == .profile ? placeForUsers : place }
 
   func publicValues(for type: EventType) -> ImportOptions.PublicValues? {

@@ -10,6 +10,7 @@ import Synchronization
 final class ImportTarget: Sendable {
   private let reader: SocialReader
   private let firstFailure = Mutex<String?>(nil)
+  private let needsAcceptances = Mutex(false)
   /// A first import and a dry run also work while the results cannot be read. The platform then counts as empty.
   private let isRequired: Bool
   private let backlog: LogBacklog?
@@ -20,21 +21,30 @@ final class ImportTarget: Sendable {
     backlog = nil
   }
 
-  /// Without a ledger, only the log can tell whether this is the first import.
+  /// Only the log can tell what the results lack, and without a ledger, whether this is the first import.
   init(_ results: ResultPlace, ledger: String, servers: String, counts: PartitionCounts) async throws {
     let reader = SocialReader(results)
     let isRepeated = try HistoryImport.hasImported(ledger: ledger)
-    let backlog = isRepeated ? nil : try await LogBacklog.read(behind: reader, servers: servers, counts: counts)
-    guard backlog?.hasImports != true else {
+    let backlog = try await LogBacklog.read(behind: reader, servers: servers, counts: counts)
+    guard isRepeated || !backlog.hasImports else {
       throw ClusterError(
         .environment,
         "the cluster has an earlier import that \(ledger) does not know, and the platform's results are unreadable or "
           + "behind, so this import could publish what that one hid. Nothing was stored. Start the platform, let it "
           + "catch up, and run the command again with its --data-dir and --database")
     }
+    if backlog.hasLocks || backlog.isTruncated || isRepeated && backlog.hasDeletions { throw Self.staleResults }
     self.reader = reader
     self.backlog = backlog
-    isRequired = isRepeated || backlog?.hasResults == true
+    isRequired = isRepeated || backlog.hasResults
+  }
+
+  private static var staleResults: ClusterError {
+    ClusterError(
+      .environment,
+      "the platform's results are unreadable or behind the log, so this import could bring back what users have "
+        + "deleted or made private. Nothing was stored. Start the platform, let it catch up, and run the command "
+        + "again with its --data-dir and --database")
   }
 
   private var failure: String? { firstFailure.withLock { $0 } }
@@ -52,7 +62,10 @@ final class ImportTarget: Sendable {
     state.eachImportedUser = { [self] take in attempt { try reader.eachImportedUser(take) } }
     state.eachRuling = { [self] take in attempt { try reader.eachImportedRuling(take) } }
     state.eachLock = { [self] take in attempt { try reader.eachLock(take) } }
-    state.eachAcceptance = { [self] take in attempt { try reader.eachAcceptance(take) } }
+    state.eachAcceptance = { [self] take in
+      needsAcceptances.withLock { $0 = true }
+      attempt { try reader.eachAcceptance(take) }
+    }
     state.isActive = { [self] user in try ask { try reader.isActive(user) } ?? false }
     state.isUnlockedByOwner = { [self] user in try ask { try reader.isUnlockedByOwner(user) } ?? false }
     state.contents = { [self] posts in try ask { try reader.contents(of: posts) } ?? [:] }
@@ -70,6 +83,7 @@ final class ImportTarget: Sendable {
   }
 
   private func requireComplete() throws {
+    if backlog?.hasAcceptances == true, needsAcceptances.withLock({ $0 }) { throw Self.staleResults }
     guard isRequired, let failure else { return }
     throw ClusterError(
       .environment,

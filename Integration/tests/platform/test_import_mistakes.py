@@ -1,0 +1,141 @@
+"""An outdated file, a reused handle or a forgotten option neither deletes nor publishes anything."""
+
+import json
+import os
+import time
+
+import confluent_kafka
+import pytest
+
+from support import commands
+from support.paths import PROGRAM
+from support.platform.gateway import GatewayClient, new_id
+from support.services.postgres import Machine
+
+pytestmark = pytest.mark.embedded_only
+
+POST = "id,user_id,text,created_at\n1,1,secret,2021-03-05\n"
+BY_HANDLE = "id,author,text,created_at\n1,{},secret,2021-03-05\n"
+
+
+def run_import(directory, *flags, age=0, **tables):
+    """`age` is that of the files, in seconds."""
+    files = [directory / f"{name}.csv" for name in tables]
+    for file, text in zip(files, tables.values(), strict=True):
+        file.write_text(text)
+        os.utime(file, (time.time() - age,) * 2)
+    return commands.run(PROGRAM, "import", *files, *flags, "--data-dir", directory, "-o", "json", limit=300)
+
+
+def load(directory, *flags, **more):
+    ended = run_import(directory, *flags, **more)
+    assert ended.text, ended.error
+    return json.loads(ended.text)
+
+
+@pytest.mark.parametrize(
+    ("row", "stops"),
+    [
+        ("lock,,1,,,,,", True),
+        ("take_down,,9,1,,,,", True),
+        ("post_deleted,,1,1,,secret,,", True),
+        ("blocked,,1,,2,,,", True),
+        ("delete,,,1,,,,", True),
+        ("delete,,9,1,,,,", True),
+        ("account_deleted,1,,,,,,", True),
+        ("unfollow,,2,,1,,yesterday,", True),
+        ("edit,,1,1,,secret,2021-03-06,private", True),
+        ("delete,,1,1,,,,", False),
+        ("view,,2,1,,,,", False),
+        ("private_message,,1,,2,hello,2021-03-06,", False),
+    ],
+)
+def test_a_row_that_hides_something_is_never_just_rejected(tmp_path, row, stops):
+    names = ["type", "id", "user_id", "post_id", "target_id", "text", "created_at", "visibility"]
+    rows = [zip(names, line.split(","), strict=True) for line in ("post,1,1,,,secret,2021-03-05,", row)]
+    history = "".join(json.dumps({name: value for name, value in row if value}) + "\n" for row in rows)
+    assert ("post" not in load(tmp_path, "--dry-run", history=history)["types"]) == stops
+
+
+@pytest.mark.parametrize(
+    ("users", "author", "questions"),
+    [
+        ("1,sam,f\n2,sam,t\n", "sam", 1),
+        ("1984,al,f\n2,1984,t\n", "1984", 1),
+        ("1,sam,f\nsam,al,t\n", "sam", 1),
+        ("1,Sam,f\n2,sam,t\n", "sam", 0),
+        ("1,sam,t\n2,sam,t\n", "sam", 0),
+    ],
+)
+def test_a_name_of_several_users_stops_the_import(tmp_path, users, author, questions):
+    report = load(tmp_path, "--dry-run", users="id,username,banned\n" + users, posts=BY_HANDLE.format(author))
+    assert len(report["questions"]) == questions and "post" not in report["types"]
+
+
+def test_a_reused_handle_means_its_owner_in_the_same_export(start_cluster):
+    directory, header = start_cluster(brokers=1).directory, "id,username,is_private\n"
+    load(directory, "--no-wait", users=header + "1,sam,f\n")
+    report = load(directory, "--no-wait", users=header + "1,samuel,f\n2,sam,t\n", posts=BY_HANDLE.format("sam"))
+    assert [post["user_id"] for post in report["samples"]] == [2]
+    assert load(directory, "--dry-run", "--allow-partial", posts=BY_HANDLE.format("sam"))["questions"]
+
+
+def test_a_placeholder_time_deletes_no_account_and_lifts_no_block(start_cluster):
+    directory = start_cluster(brokers=1).directory
+    load(directory, "--no-wait", posts=POST)
+    never = ["0001-12-31 19:03:58-04:56:02 BC", "1/1/0001 12:00:00 AM", "1900-01-01", "1969-12-31 19:00", "2999-12-31"]
+    for value in [*never, "2021-04-05 10:00", "04/05/2021", "1617321600.1234"]:
+        blocks = f"user_id,target_id,deleted_at\n2,3,{value}\n"
+        types = load(directory, "--dry-run", users=f"id,deleted_at\n1,{value}\n", blocks=blocks)["types"]
+        assert {"block", "account_deleted"} & set(types) == {"block" if value in never else "account_deleted"}, value
+
+
+def test_blocks_are_written_before_posts(start_cluster):
+    cluster = start_cluster(brokers=1)
+    load(cluster.directory, "--no-wait", posts=POST, blocks="user_id,target_id\n1,2\n")
+    log = cluster.command("consume", "user-actions", "-e", "-b", cluster.bootstrap).stdout
+    assert log.index("block") < log.index("secret")
+
+
+@pytest.mark.parametrize("kind", ["lock", "unlock", "account_deleted"])
+def test_an_import_is_not_repeated_on_results_that_lack_a_users_choice(start_cluster, kind):
+    cluster = start_cluster(brokers=1)
+    load(cluster.directory, "--no-wait", users="id,is_private\n1,t\n")
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap})
+    producer.produce("user-actions", json.dumps({"id": new_id(), "type": kind, "user_id": 1}), key="1", partition=1)
+    assert producer.flush(60) == 0
+    assert "behind the log" in run_import(cluster.directory, "--no-wait", posts=POST).error
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("loses_ledger", [False, True])
+def test_an_older_export_deletes_nothing_that_a_newer_one_has_published(start_cluster, loses_ledger):
+    cluster = start_cluster(brokers=1, platform=True)
+    directory, gateway = cluster.directory, GatewayClient(cluster.ports.gateway)
+    users = "id,bio,deleted\n1,{},f\n2,,{}\n"
+    posts = "id,user_id,text,created_at,status\n1,1,essay,2021-03-05,{}\n"
+    older = {"age": 1200, "users": users.format("my address", "t"), "posts": posts.format("draft")}
+    load(directory, **older)
+    load(directory, "--allow-publish", users=users.format("", "f"), posts=posts.format("published"))
+    machine = Machine(directory, gateway.port, cluster.bootstrap, "")
+    machine.verify()
+    if loses_ledger:
+        for file in (directory / "platform").glob("import.db*"):
+            file.unlink()
+    for _ in range(2):
+        assert not {"delete", "account_deleted"} & set(load(directory, **older)["types"])
+    machine.verify()
+    assert gateway.get("/v1/posts/1")["post"]["text"] == "essay"
+    assert loses_ledger or gateway.get("/v1/users/1")["user"]["bio"] is None
+    assert "delete" in load(directory, "--allow-delete", **older)["types"]
+
+
+@pytest.mark.long
+def test_a_later_export_accepts_a_pending_follow(start_cluster):
+    cluster = start_cluster(brokers=1, platform=True)
+    machine = Machine(cluster.directory, cluster.ports.gateway, cluster.bootstrap, "")
+    for status in ("pending", "pending", "accepted", "pending"):
+        follows = f"user_id,target_id,created_at,status\n2,1,2021-03-05,{status}\n"
+        load(cluster.directory, users="id,is_private\n1,t\n2,f\n", posts=POST, follows=follows)
+        machine.verify()
+        assert len(machine.gateway.get("/v1/users/1/posts?as=2")["posts"]) == (status == "accepted")
