@@ -100,7 +100,8 @@ public final class PostgresWriter: ResultWriter {
   }
 
   private func take(_ logs: [PartitionName: Range<Int64>]) throws(DatabaseError) -> [PartitionName: DatabaseError] {
-    let (connection, owner) = (try connection(), Int64.random(in: 1 ... .max))
+    // The owners of release 0.5 are positive.
+    let (connection, owner) = (try connection(), -Int64.random(in: 1 ... .max))
     // A writer that was frozen while it sent its transaction would keep the turn.
     try connection.run(
       """
@@ -123,9 +124,16 @@ public final class PostgresWriter: ResultWriter {
       FROM unnest($1::bigint[], $2::bigint[], $3::bigint[]) AS g(partition, start, stop) WHERE c.partition = g.partition
       RETURNING c.partition, c.next, c.tail, c.clock, c.asides, c.tries, c.stopped, c.next > g.stop
       """, columns.map { PostgresArray($0).bytes } + [owner.parameter, Int64(wasLockedOut ? 0 : 1).parameter])
-    let answers = try connection.commit([
-      Self.takeTurn, update, PostgresQuery("SELECT partition, \"offset\" FROM skip"),
-    ])
+    var queries = [Self.takeTurn, update, PostgresQuery("SELECT partition, \"offset\" FROM skip")]
+    let timeout = connection.timeoutMilliseconds
+    defer { connection.timeoutMilliseconds = timeout }
+    let oldOwners = "SELECT 1 FROM cursor WHERE owner > 0 AND partition = ANY($1::bigint[])"
+    if generation.sink == .timeline, try connection.run(oldOwners, PostgresArray(columns[0]).bytes).count > 0 {
+      // It reads the deletions of all private accounts.
+      connection.timeoutMilliseconds = .max
+      queries += TimelineUpgrade.afterOldWriter.map { PostgresQuery(PostgresSQL.dialect($0)) }
+    }
+    let answers = try connection.commit(queries)
     let skipped = Dictionary(answers[2].all { ($0.integer(0), Set([$0.integer(1)])) }) { $0.union($1) }
     var failures: [PartitionName: DatabaseError] = [:]
     try answers[1].eachRow { row throws(DatabaseError) in

@@ -13,6 +13,8 @@ struct Cursor: Equatable {
   var clock: Int64 = 0
   /// Every claim increases it. Only the owner of the last claim may write.
   var epoch: Int64 = 1
+  /// The timeline's epochs are multiples of this. Release 0.5 counts in ones, which reveals that it has claimed a file.
+  static let epochStep: Int64 = 1 << 20
   /// Whether readers may use the file. A rebuilt file must first reach `target`.
   var isReady: Bool
   var target: Int64

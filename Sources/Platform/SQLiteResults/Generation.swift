@@ -101,6 +101,11 @@ struct Generation {
     if let found = try Cursor.read(connection) {
       guard found.isPossible else { throw .damaged("the table cursor of \(connection.path)") }
       cursor = found
+      if sink == .timeline, found.epoch % Cursor.epochStep != 0,
+        try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'arrival'") == 1
+      {
+        for statement in TimelineUpgrade.afterOldWriter { try connection.execute(statement) }
+      }
       cursor.epoch += 1
       // Retention can delete the record before `next`. Then nothing is left to compare the file with, and a rebuild
       // would lose results. So continue with the first record that is left.
@@ -117,6 +122,7 @@ struct Generation {
       cursor = Cursor(
         next: log.lowerBound, isReady: log.isEmpty, target: log.upperBound, partitions: Int64(partitions))
     }
+    if sink == .timeline { cursor.epoch += Cursor.epochStep - cursor.epoch % Cursor.epochStep }
     if sink == .searchIndex { try SearchFile.renewTerms(connection) }
     try cursor.write(connection)
     return cursor

@@ -140,7 +140,8 @@ public final class PartitionFile {
         let refusal = "no record stops \(sink.rawValue) in \(partition), so none is skipped"
         throw DatabaseError(code: 1, message: refusal, context: file)
       }
-      try connection.execute("INSERT OR IGNORE INTO skip VALUES (\(cursor.next)); UPDATE cursor SET epoch = epoch + 1")
+      try connection.execute(
+        "INSERT OR IGNORE INTO skip VALUES (\(cursor.next)); UPDATE cursor SET epoch = epoch + \(Cursor.epochStep)")
       return cursor.next
     }
   }
@@ -156,7 +157,7 @@ public final class PartitionFile {
       let connection = try Connection(path: folder.file(partition, generation: newest), .write)
       // No sink has this version, so the next claim starts a new generation.
       try connection.transaction { () throws(DatabaseError) in
-        try connection.execute("PRAGMA user_version = 0; UPDATE cursor SET epoch = epoch + 1")
+        try connection.execute("PRAGMA user_version = 0; UPDATE cursor SET epoch = epoch + \(Cursor.epochStep)")
       }
     }
     return partitions.keys.sorted()

@@ -1,3 +1,4 @@
+import ConsumerSimulator
 import Database
 import Feeds
 import Postgres
@@ -116,6 +117,22 @@ func aThreadThatWasTakenDownWhilePrivateStaysPrivate(_ store: Store, isUpgraded:
   try world.add(owner, .unlock)
   #expect(try world.search("reply", as: stranger) == [])
   #expect(try world.search("reply", as: friend) == ["reply"])
+}
+
+@Test(arguments: Store.allCases, [false, true])
+func aClaimRepairsTheLockHistoryOnlyAfterAnOldWriter(_ store: Store, wasOld: Bool) throws {
+  let world = try World(store)
+  try world.lockWithFriend()
+  let post = try world.add(owner, .post(text: "a"))
+  try world.add(friend, .comment(post, text: "reply"))
+  try world.add(owner, .delete(post))
+  let oldClaim = store == .database ? "UPDATE cursor SET owner = 7" : "UPDATE cursor SET epoch = epoch + 1"
+  try change(world, "DELETE FROM barrier WHERE kind > 5; " + (wasOld ? oldClaim : ""))
+  let writer = try #require(world.writers[.timeline])
+  let partition = PartitionName(.userActions, owner.partition(of: MemoryLog.counts[.userActions]))
+  let end = try #require(writer.offsets(of: partition)).next
+  #expect(writer.claim([partition: 0..<end]).isEmpty)
+  #expect(try world.differences().isEmpty == wasOld)
 }
 
 @Test(arguments: Store.allCases) func recordsWithoutAGatewayStampKeepTheirOrder(_ store: Store) throws {

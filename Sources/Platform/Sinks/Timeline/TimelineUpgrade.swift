@@ -12,6 +12,16 @@ package struct TimelineUpgrade: Sendable {
       backfill: LockHistory.backfill + "CREATE TABLE IF NOT EXISTS inherited(n int PRIMARY KEY);"),
   ]
 
+  /// For results that release 0.5 has written since these steps, in a rolling upgrade or after a downgrade. It has not
+  /// maintained `LockHistory`, so deleted threads of private accounts stay private, and kept followers become requests.
+  package static let afterOldWriter: [String] =
+    LockHistory.backfill.split(separator: ";").map(String.init) + [
+      """
+      DELETE FROM barrier WHERE user IN (SELECT b.user FROM bond b WHERE b.kind = \(bond: .lock))
+        AND kind = \(barrier: .lockStart) AND until = 1
+      """
+    ]
+
   let tables: [ResultTable]
   let indexes: String
   /// Needed for a step without tables.
