@@ -209,6 +209,21 @@ import Wire
     #expect(h.partition("t")?.mayHaveLostRecords == isEmptied)
   }
 
+  @Test(arguments: [false, true], [false, true]) func anOlderCopyOfAnOnlyReplicaIsALoss(hasElrs: Bool, isOlder: Bool) {
+    var h = Harness.cluster {
+      if !hasElrs { $0.bootstrapFeatures.removeAll { $0.name == Feature.eligibleLeaders.name } }
+    }
+    h.create("t", assignments: [[1]])
+    h.create("replicated", assignments: [[1, 2, 3]])
+    let epochOfCopy = h.epochs[1] ?? -1
+    h.kill(1)
+    h.start(1, incarnation: 101, previous: epochOfCopy)
+    h.kill(1)
+    h.start(1, incarnation: 102, previous: isOlder ? epochOfCopy : h.epochs[1] ?? -1)
+    #expect(h.partition("t")?.mayHaveLostRecords == isOlder)
+    #expect(h.partition("replicated")?.mayHaveLostRecords == false)
+  }
+
   @Test func anOnlyReplicaThatWasCopiedToAnotherDiskLeads() {
     var h = Harness.cluster { $0.lastLeaderPatience = .seconds(3) }
     h.create("t", assignments: [[1]])

@@ -60,7 +60,10 @@ extension ActiveController {
       isSameDisk == true && version >= 3
       && (request.previousBrokerEpoch == old?.epoch.rawValue || flaw("unclean shutdowns are ignored"))
     let disks = isSameDisk.map { $0 ? Departure.Disks.kept : .lost } ?? .only(request.logDirs)
-    return Departure(isUnclean: !isClean && elrEnabled, disks: disks)
+    // Each start removes the clean shutdown marker before it registers, so only an older copy has an earlier epoch.
+    let previous = request.previousBrokerEpoch
+    let isStale = isSameDisk == true && version >= 3 && previous >= 0 && previous < old?.epoch.rawValue ?? 0
+    return Departure(isUnclean: !isClean && elrEnabled, disks: isStale ? .stale : disks)
   }
 
   /// Whether a node may register: it is admitted, and its registration has a normal size.

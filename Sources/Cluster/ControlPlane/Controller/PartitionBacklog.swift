@@ -7,6 +7,8 @@ struct Departure: Equatable, Sendable {
   enum Disks: Equatable, Sendable {
     /// Its replicas still exist, or this is not known yet.
     case kept
+    /// An older copy has replaced its disk.
+    case stale
     case lost
     /// Replicas in other directories than these are lost.
     case only([UUID128])
@@ -18,7 +20,7 @@ struct Departure: Equatable, Sendable {
 
   func hasLost(_ partition: PartitionRegistration, of id: BrokerID) -> Bool {
     switch disks {
-    case .kept: return false
+    case .kept, .stale: return false
     case .lost: return true
     case .only(let directories):
       guard let index = partition.replicas.firstIndex(of: id), partition.directories.indices.contains(index) else {
@@ -110,7 +112,8 @@ extension ActiveController {
       guard let state = image.partition(partition), departure.concerns(state, of: id) else { continue }
       // Without ELRs, the last member stays in the ISR. `leaveAtOnce` would wait forever for it to leave.
       let hasLeft = !elrEnabled && !state.hasLeader && state.isr == [id]
-      if hasLeft, state.mayHaveLostRecords || !departure.hasLost(state, of: id) { continue }
+      let lacksRecords = departure.disks == .stale || departure.hasLost(state, of: id)
+      if hasLeft, state.mayHaveLostRecords || !lacksRecords { continue }
       if state.leader == id { led.append(partition) } else { others.append(partition) }
     }
     var backlog = PartitionBacklog(
@@ -164,6 +167,7 @@ extension ActiveController {
         guard departure.concerns(before, of: id) else { return nil }
         builder.isr = before.isr.filter { $0 != id }
         if departure.isUnclean { builder.uncleanlyShutDown = [id] }
+        if departure.disks == .stale { builder.withStaleDisk = id }
         if departure.hasLost(before, of: id) {
           builder.withoutDisk = id
           // The broker's new registration comes after these records.

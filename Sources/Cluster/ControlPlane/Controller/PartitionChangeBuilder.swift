@@ -34,6 +34,8 @@ struct PartitionChangeBuilder {
   var withoutDisk: BrokerID?
   /// The id of that disk, if it had the only replica. The partition waits for it.
   var awaitedDisk: UUID128?
+  /// The replica whose disk was replaced by an older copy.
+  var withStaleDisk: BrokerID?
   /// Who may lead if ISR and ELR are empty, the best first. Nil means only the last known leader.
   var lastResort: [BrokerID]?
   /// Replicas whose logs were compared, the longest log first.
@@ -81,7 +83,7 @@ struct PartitionChangeBuilder {
       lastKnownElr = [before.leader]
     }
     if let missed = deletion(missedBy: leader) { record.unknownTags.deletedRecords = missed }
-    if losesLastCopy {
+    if losesLastCopy || isLastCopyStale {
       mayLoseRecords = true
       recoveryState = .recovering
     }
@@ -112,6 +114,15 @@ struct PartitionChangeBuilder {
   private var losesLastCopy: Bool {
     guard let withoutDisk, !before.mayHaveLostRecords else { return false }
     return isr == [withoutDisk] || lastKnownElr == [withoutDisk]
+  }
+
+  /// Whether the replica with the stale disk may have been the only one with some committed records. It cannot detect
+  /// that itself, because its checkpoints are just as old.
+  private var isLastCopyStale: Bool {
+    guard let withStaleDisk, !before.mayHaveLostRecords, before.isr + before.elr == [withStaleDisk] else {
+      return false
+    }
+    return !elrEnabled || min(minInSyncReplicas, replicas.count) == 1
   }
 
   /// The records that another of the compared logs has deleted, and this leader may still have.
