@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import pathlib
 import shutil
 import stat
@@ -11,7 +12,7 @@ import pytest
 from releases.stored_bucket import await_backup
 from support.services import bucket as store
 from support.cluster import Cluster
-from support.commands import ok
+from support.commands import ok, run
 from support.platform.gateway import GatewayClient, post
 from support.paths import PROGRAM
 from support.waiting import until
@@ -231,3 +232,32 @@ def test_a_new_cluster_names_the_other_backups_in_its_bucket(start_cluster, buck
     said = restart(cluster, "--port", cluster.port, *cluster.options, *properties(*cluster.properties))
     (suggestion,) = [line for line in said.splitlines() if "restore --check" in line]
     assert f"cluster {lost}" in ok("sh", "-c", suggestion).text
+
+
+def test_data_without_any_record_of_its_options_does_not_start_with_the_defaults(start_cluster):
+    cluster = start_cluster(brokers=1, properties=[FOREVER])
+    cluster.down()
+    files = list(cluster.directory.glob("options.json*"))
+    for file in files:
+        file.chmod(0)
+    unprivileged = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] if os.geteuid() == 0 else []
+    assert "chown" in run(*unprivileged, PROGRAM, "up", "--detach", "--data-dir", cluster.directory).error
+    for file in [*files, cluster.directory / "broker-1" / "server.properties"]:
+        file.unlink()
+    assert "No broker property was recovered" in restart(cluster, *cluster.options, code=1)
+    restart(cluster, *cluster.options, *properties(FOREVER), "--unset", "lost-options")
+    assert FOREVER in settings(cluster)
+
+
+def test_a_misspelled_flush_property_leaves_fsync_on(start_cluster):
+    cluster = start_cluster(brokers=1, sync=True, properties=["log.flush.interval.msg=1"])
+    assert "log.flush.interval.messages=1" in settings(cluster)
+
+
+def test_a_secure_cluster_stays_secure_without_its_credentials(start_cluster):
+    cluster = start_cluster(brokers=1, options=["--secure"])
+    cluster.down()
+    for name in ("client.properties", "broker-1/certificate.pem"):
+        (cluster.directory / name).unlink()
+    restart(cluster)
+    assert not [line for line in settings(cluster) if "PLAINTEXT://" in line]

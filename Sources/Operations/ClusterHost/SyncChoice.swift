@@ -18,7 +18,7 @@ public struct SyncChoice: Sendable {
 
   /// The line for `server.properties`. There is none if the owner has given a rule of their own.
   static func properties(_ options: ClusterOptions) -> [BrokerProperty] {
-    let hasOwnRule = options.brokerProperties.contains { $0.name.hasPrefix("log.flush.interval.") }
+    let hasOwnRule = options.brokerProperties.contains { [property.name, "log.flush.interval.ms"].contains($0.name) }
     return options.syncs && !hasOwnRule ? [property] : []
   }
 }

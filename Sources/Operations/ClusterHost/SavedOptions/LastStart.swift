@@ -21,6 +21,15 @@ struct LastStart {
       .filter { PropertiesFile($0.text)["node.id"] != nil }
   }
 
+  /// Whether the cluster has run, but none of its `server.properties` is readable. Bare log directories of 0.5 or of
+  /// Apache Kafka do not count, because they never had saved options.
+  var isUnknown: Bool {
+    guard files.isEmpty, FirstStart(of: cluster).hasData else { return false }
+    return cluster.brokerIDs.map(cluster.directory(of:)).contains {
+      LocalFiles.exists("\($0)/server.properties") || LocalFiles.exists("\($0)/data/.metadata_committed")
+    }
+  }
+
   var isOfEarlierRelease: Bool { !files.contains { $0.text.hasPrefix(Self.notice) } }
 
   /// The generation of the options that all nodes have reached. It is 0 if none is recorded.

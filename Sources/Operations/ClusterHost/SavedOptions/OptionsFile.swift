@@ -24,10 +24,16 @@ package struct OptionsFile {
   package func read() throws(ClusterError) -> SavedOptions {
     let lastStart = LastStart(of: cluster)
     let newest = newest
+    if newest == nil, let path = paths.first(where: { LocalFiles.exists($0) && LocalFiles.read($0) == nil }) {
+      throw ClusterError(
+        .environment,
+        "cannot open \(path). If another user such as root has run `up`, take the directory back with `chown -R`")
+    }
     guard newest != nil || !exists else {
       throw ClusterError(
         .environment, "\(paths[0]) and its copy are unreadable, corrupt or edited. Delete both, and run `up` again")
     }
+    if newest == nil, lastStart.isUnknown { return SavedOptions([SavedOptions.lost]) }
     if lastStart.isOfEarlierRelease {
       var saved = newest?.options ?? SavedOptions()
       saved.set(lastStart.userProperties)

@@ -19,11 +19,15 @@ public struct ClusterSecurity: Sendable {
     return (PropertiesFile.text(text, setting: serversName, to: nil).trimmedAsInJava, file)
   }
 
-  /// Whether the cluster in a directory is secure. If `client.properties` is lost, it must not let everybody in, so the
-  /// first broker's certificate also counts.
+  /// Whether the cluster in a directory is secure. If `client.properties` is lost, it must not let everybody in, so any
+  /// node's certificate also counts, and so do settings that name one.
   package static func isUsed(in directory: String) -> Bool {
-    let security = ClusterSecurity(directory: directory)
-    return [clientFile(in: directory), security.certificateFile(of: 1)].contains(where: LocalFiles.exists)
+    if LocalFiles.exists(clientFile(in: directory)) { return true }
+    return (LocalFiles.names(in: directory) ?? []).filter { $0.hasPrefix("broker-") }.contains { node in
+      let certificate = "/\(node)/certificate.pem"
+      return LocalFiles.exists(directory + certificate)
+        || LocalFiles.read("\(directory)/\(node)/server.properties")?.contains(certificate) == true
+    }
   }
 
   private var certificates: ClusterCertificates { ClusterCertificates(in: directory) }

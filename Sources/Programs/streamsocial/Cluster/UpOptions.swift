@@ -59,11 +59,15 @@ struct UpOptions {
   /// Throws if the start would silently lack something that the last one had.
   func requireComplete() throws {
     guard !current.entries.contains(SavedOptions.lost) else {
+      let recovered =
+        previous.brokerProperties.isEmpty
+        ? "No broker property was recovered, so also repeat any that it had, such as log.retention.ms"
+        : "Only the broker properties can be recovered"
       throw ClusterError(
         .environment,
         """
         the saved options are lost: options.json and its copy in \(typed[SharedOptions.dataDirectory]) were deleted or \
-        replaced by older files. Only the broker properties can be recovered.
+        replaced by older files. \(recovered).
         Run `up` with the options of the platform, the dashboard and the alerts, such as --tokens and --erase, and add \
         --unset \(SavedOptions.lost.name)
         """)
