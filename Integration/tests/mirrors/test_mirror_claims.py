@@ -171,14 +171,16 @@ def test_a_switch_does_not_give_up_old_records_that_only_its_source_has(regions:
     assert "mirror promote successor" in mirror(west, "promote", "east", code=1)
 
 
-def record_requests(listener: socket.socket, port: int, requests: list[bytes]) -> None:
-    """Passes each connection on to the broker, until the listener is closed."""
+def pass_requests(listener: socket.socket, port: int, drops: Callable[[bytes], object]) -> None:
+    """Passes each connection on to the broker, until the listener is closed. A dropped request ends its connection."""
 
     def carry(client: socket.socket) -> None:
         with client, client.makefile("rb") as incoming, Connection("127.0.0.1", port) as broker:
             while size := incoming.read(4):
-                requests.append(size + incoming.read(*struct.unpack(">i", size)))
-                broker.send(requests[-1])
+                request = size + incoming.read(*struct.unpack(">i", size))
+                if drops(request):
+                    return
+                broker.send(request)
                 response = broker.receive_frame()
                 client.sendall(struct.pack(">i", len(response)) + response)
 
@@ -191,7 +193,7 @@ def test_a_late_creation_starts_no_promoted_mirror_and_unknown_groups_are_not_co
     east, west = regions
     port, requests = int(west.bootstrap.rpartition(":")[2]), []
     with socket.create_server(("127.0.0.1", 0)) as listener:
-        threading.Thread(target=record_requests, args=(listener, port, requests), daemon=True).start()
+        threading.Thread(target=pass_requests, args=(listener, port, requests.append), daemon=True).start()
         relay = f"127.0.0.1:{listener.getsockname()[1]}"
         ok(west.program, "mirror", "create", "east", "--from", east.bootstrap, "-b", relay)
         listener.shutdown(socket.SHUT_RDWR)
@@ -258,3 +260,26 @@ def test_a_promotion_names_only_the_losses_that_the_mirror_shares(regions: Regio
     east.down()
     assert "of posts-0" in mirror(west, "promote", "east")
     assert losses(west) == [("posts", "source")]
+
+
+def test_a_switch_whose_query_for_losses_fails_does_not_say_nothing_lost(regions: Regions) -> None:
+    east, west = regions
+    describe_log_dirs = struct.pack(">h", 35)
+    failures: list[bool] = []
+
+    def drops(request: bytes) -> bool:
+        return request[4:6] == describe_log_dirs and bool(failures) and failures.pop(0)
+
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        threading.Thread(target=pass_requests, args=(listener, west.port, drops), daemon=True).start()
+        west.down()
+        west.properties.append(f"advertised.listeners=PLAINTEXT://127.0.0.1:{listener.getsockname()[1]}")
+        west.up()
+        follow(east, west)
+        # The first such request asks for the mirrors, and the second for the losses.
+        failures.extend([False, True])
+        result = json.loads(at(west, "mirror", "switch", "east", "--no-reverse", "-o", "json"))
+        assert result["switched"] and not result["nothingLost"]
+        assert "Earlier data loss is unknown" in result["notes"][0]
+        assert "nothing lost" in mirror(west, "switch", "east", "--no-reverse")
+        listener.shutdown(socket.SHUT_RDWR)

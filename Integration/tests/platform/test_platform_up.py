@@ -139,3 +139,22 @@ def test_a_detached_start_reports_a_consumer_that_has_exited(start_cluster, tmp_
         assert ended.code == 10 and "timeline exited during startup, and is stopped" in ended.error
     finally:
         run(PROGRAM, "down", "--data-dir", tmp_path)
+
+
+def test_a_detached_up_reports_a_consumer_that_has_exited(tmp_path, port):
+    program, wrapper = shutil.copy(PROGRAM, tmp_path), tmp_path / PLATFORM.name
+    (tmp_path / "streamsocial-broker").symlink_to(PROGRAM.with_name("streamsocial-broker"))
+    wrapper.write_text(
+        f"""#!/bin/sh
+        [ "$1" = gateway ] || exit 1
+        until grep -q "timeline ended" '{tmp_path}/supervisor.log'; do sleep 0.1; done
+        exec '{PLATFORM}' "$@"
+        """
+    )
+    wrapper.chmod(0o755)
+    words = ["--brokers", 1, "--port", port, "--gateway-port", free_port(), "--dashboard-port", 0, "--restart", "never"]
+    try:
+        ended = run(program, "up", "--detach", "--data-dir", tmp_path, *words, limit=180)
+        assert ended.code == 10 and "timeline exited during startup, and is stopped" in ended.error
+    finally:
+        run(PROGRAM, "down", "--data-dir", tmp_path)
