@@ -139,3 +139,12 @@ def test_consume_fails_if_its_output_is_lost(cluster, topic):
         words = [PROGRAM, "consume", topic, "-e", "-b", cluster.bootstrap]
         ended = subprocess.run(words, stdout=full, stderr=subprocess.PIPE, text=True, timeout=60)
     assert ended.returncode == 1 and "No space left" in ended.stderr
+
+
+@pytest.mark.embedded_only
+def test_a_saved_default_does_not_turn_fsync_off(start_cluster, cli, topic, file):
+    cli("topics", "save", topic, file)
+    assert json.loads(file.read_text().splitlines()[0])["defaults"]["flush.messages"] != "1"
+    target = commands(start_cluster(brokers=1, sync=True))
+    target("topics", "restore", topic, file, "-r", 1)
+    assert "flush.messages" not in target("topics", "describe", topic)

@@ -238,3 +238,30 @@ def test_a_repair_waits_for_space_on_a_full_disk(scratch):
         (disk.place / "filler").unlink()
         cluster.up()
         assert lost_ranges(final_losses(cluster)) == [("posts", 1, 1)]
+
+
+def test_a_saved_topic_names_the_records_that_it_lacks(start_cluster, tmp_path):
+    cluster = with_posts(start_cluster(brokers=1, tolerates_loss=True))
+    assert "warning" not in cli(cluster, "topics", "save", "posts", tmp_path / "whole")
+    corrupt_the_second_record(cluster)
+    assert read(cluster) == ["pay100", "pay300"]
+    final_losses(cluster)
+    assert "has lost: offset 1 of posts-0" in cli(cluster, "topics", "save", "posts", tmp_path / "holed")
+
+
+def test_an_older_copy_of_the_only_replica_is_a_loss(start_cluster, tmp_path):
+    cluster = start_cluster(tolerates_loss=True)
+    cluster.create_topic("posts", 1, 1)
+    write(cluster, "copied")
+    disk = cluster.log_directory(cluster.leader("posts"))
+    cluster.down()
+    shutil.copytree(disk, tmp_path / "copy")
+    cluster.up()
+    write(cluster, "later")
+    assert cluster.status()["data_loss"] == []
+    cluster.down()
+    shutil.rmtree(disk)
+    shutil.copytree(tmp_path / "copy", disk)
+    cluster.up()
+    assert read(cluster) == ["copied"]
+    assert "any offsets from 1 of posts-0" in cli(cluster, "losses", code=10)

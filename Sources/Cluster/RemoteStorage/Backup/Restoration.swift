@@ -61,6 +61,8 @@ package struct Restoration {
     survey.checkSettings(newFile: configuration.values, keepsExpired: keepsExpired)
     let isInPlace = source == nil && !makesCopy
     if knowsNodes { survey.place(on: try newNodes(for: survey.backup, files: survey.files, isInPlace: isInPlace)) }
+    let unfinished = survey.findings.partitions.filter { $0.completeAt == nil && survey.isBackedUp($0.name.topic) }
+    survey.findings.unfinishedPartitions = unfinished.map(\.name)
     return survey.findings
   }
 

@@ -33,6 +33,8 @@ package struct RestoreFindings: Equatable, Sendable {
   /// The folders of topics that the catalog does not have. They are neither restored nor deleted.
   package var unknownFolders: [String] = []
   package var usesSpareCatalog = false
+  /// The partitions that belong in the backup, but were never complete there. Only a check sets this.
+  package var unfinishedPartitions: [TopicPartition] = []
 
   package var nodes = NewNodes()
   /// The topics that had more replicas than the new cluster has brokers.

@@ -74,6 +74,10 @@ struct Survey {
     findings.unknownFolders = try unknownFolders()
   }
 
+  func isBackedUp(_ topic: String) -> Bool {
+    backup.image.setting(TopicSettings.remoteLogCopyDisable, ofTopic: topic)?.flag != true
+  }
+
   private func unknownFolders() throws -> [String] {
     let known = Set(backup.image.topics.keys).union(backup.image.topicsDeletedInBucket)
     let stored = try source.perform(.folders(source.layout.topics)).entries.compactMap { TopicID($0.name) }
@@ -93,9 +97,7 @@ struct Survey {
     if !lost.isSubset(of: earlier?.lost ?? []) { hasNewLoss = true }
     manifests[partition.id] = result.manifest
     var found = RestoreFindings.Partition(name: partition.name, offsets: result.manifest.start..<result.manifest.end)
-    if backup.image.setting(TopicSettings.remoteLogCopyDisable, ofTopic: partition.name.topic)?.flag != true {
-      found.completeAt = reached?.at ?? earlier?.completeAt
-    }
+    if isBackedUp(partition.name.topic) { found.completeAt = reached?.at ?? earlier?.completeAt }
     found.lost = lost.union(earlier?.lost ?? []).sorted { $0.lowerBound < $1.lowerBound }
     found.badObjects = result.badObjects
     findings.partitions.append(found)

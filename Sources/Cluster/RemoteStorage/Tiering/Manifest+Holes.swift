@@ -19,6 +19,16 @@ extension Manifest {
 }
 
 extension Piece {
+  /// Whether these batches, which end at the range's end, have a record for each of its offsets.
+  package static func isDense(_ bytes: UnsafeRawBufferPointer, within range: Range<Offset>) -> Bool {
+    var missing = range.upperBound - range.lowerBound
+    var batches = RecordBatchSequence(bytes)
+    while missing > 0, let (header, _) = try? batches.next() {
+      if header.nextOffset > range.lowerBound { missing -= Int64(header.recordCount) }
+    }
+    return missing <= 0
+  }
+
   /// The end of the last run of offsets in `range` that have no records among these batches. Nil if there is none.
   package static func endOfLastGap(in bytes: UnsafeRawBufferPointer, within range: Range<Offset>) -> Offset? {
     var gapEnd: Offset?

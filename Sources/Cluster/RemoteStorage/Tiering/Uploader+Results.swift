@@ -50,6 +50,14 @@ extension Uploader {
   /// Notes that the log has a gap which ends at `offset`.
   package mutating func keepPieces(below offset: Offset) { mergeFloor = max(mergeFloor, offset) }
 
+  package var isRenewing: Bool { renewal.draft != nil }
+
+  /// Notes that compaction has removed records before their upload. Tombstones may be among them, so the whole log must
+  /// replace the stored pieces. Otherwise a restore would bring deleted keys back.
+  package mutating func renew(cleanedUpTo: Offset) {
+    if case .claimed = state, !isRenewing { renewal = .drafting([], cleanedUpTo: cleanedUpTo) }
+  }
+
   /// Notes that the piece's object exists. Returns the manifest to publish, if there is one yet.
   ///
   /// - Parameter asked: the range of the step, and `log` its log.

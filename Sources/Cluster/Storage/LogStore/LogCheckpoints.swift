@@ -310,7 +310,8 @@ package final class LogCheckpoints {
     Dictionary(uniqueKeysWithValues: names.map { ($0, Offset.zero) })
   }
 
-  private static func isCleaned(_ log: PartitionLog) -> Bool { log.config.compacts && log.cleanedUpTo > .zero }
+  /// Also after compaction was turned off, because the backup must know that the log's gaps may hide tombstones.
+  private static func isCleaned(_ log: PartitionLog) -> Bool { log.cleanedUpTo > .zero }
 
   /// A crash may bring back truncated records until the truncation is synced. So no stored high watermark is above such
   /// a truncation.

@@ -31,8 +31,11 @@ public struct BucketView: Codable, Sendable, Equatable {
   /// The line in `status`.
   var line: String {
     let size = storedBytes.map { "\(Phrase.bytes(Double($0))) of records" } ?? "the size is unknown"
-    let least = storedBytes == nil ? "at least " : ""
-    let backup = backupLagMilliseconds.map { "the backup is \(least)\(Phrase.time(Double($0))) behind" }
+    // A new leader does not know at once how old the pending records are.
+    let least = storedBytes == nil || pendingRecords > 0 ? "at least " : ""
+    let isPending = storedBytes != nil && pendingRecords > 0
+    let pending = isPending ? ", and lacks \(Phrase.count(Int(clamping: pendingRecords), "offset"))" : ""
+    let backup = backupLagMilliseconds.map { "the backup is \(least)\(Phrase.time(Double($0))) behind\(pending)" }
     let versions = keepsVersions == true ? "; the object store keeps deleted records as old versions" : ""
     return "Bucket: \(size); \(backup ?? "there is no backup")\(versions)"
   }

@@ -97,6 +97,8 @@ struct TopicRestore {
     let offered = try await preview(own, factor, admin)
     // How many replicas must be in sync depends on the size of the new cluster.
     for (setting, value) in saved.defaults where own[setting] == nil && setting != "min.insync.replicas" {
+      // A saved default must not turn fsync off in a cluster that uses it.
+      if setting == "flush.messages", offered[setting] == "1" { continue }
       if let here = offered[setting], here != value { own[setting] = value }
     }
     let settings = offered.merging(own) { $1 }

@@ -1,4 +1,6 @@
+import ClusterConnection
 import ClusterHost
+import ClusterQueries
 import CommandLineTool
 import JSON
 import KafkaClient
@@ -15,7 +17,7 @@ enum TopicSave {
       The file has every record that was acknowledged before the command began, except those of aborted transactions.
       Open transactions hold later records back, so the command waits up to --timeout for them. Each transaction is
       saved whole or not at all, unless the command names its producer. If it cannot save everything,
-      it fails and leaves no file.
+      it fails and leaves no file. It warns of records that the cluster has lost earlier.
       """,
     positionals: [Topics.name, Positional("FILE", help: "The new file", kind: .path)],
     options: SharedOptions.connection + [SharedOptions.output.spec],
@@ -37,6 +39,7 @@ enum TopicSave {
       throw ClusterError(.system, "cannot write \(path): \(errorText(error.code))")
     }
     if let caveat { Terminal.printError("warning: \(caveat)") }
+    if let warning = try await lossWarning(name, arguments) { Terminal.printError("warning: \(warning)") }
     if name.hasSuffix(SocialTopic.userActions.name),
       (try? await SharedOptions.connect(arguments).topics(named: [name + "-history"])) != nil
     {
@@ -87,6 +90,19 @@ enum TopicSave {
     try write([seal.text])
     try file.sync()
     return (count, caveat(cut))
+  }
+
+  /// Call it after the records were read, because a broker may detect corruption only then.
+  private static func lossWarning(_ topic: String, _ arguments: Arguments) async throws -> String? {
+    let cluster = RemoteCluster(
+      servers: try SharedOptions.servers(arguments), timeout: SharedOptions.patience(arguments))
+    let review = SharedOptions.place(arguments).command("losses")
+    guard let losses = await Losses.reported(by: cluster) else {
+      return "it is unknown whether \(topic) has lost records earlier. With Describe on the cluster, run: \(review)"
+    }
+    let places = losses.filter { $0.group == nil && [topic, ""].contains($0.topic) }.map(\.place)
+    guard !places.isEmpty else { return nil }
+    return "the file lacks records that the cluster has lost: \(places.joined(separator: ", ")). See: \(review)"
   }
 
   private static func caveat(_ cut: TransactionCut?) -> String? {

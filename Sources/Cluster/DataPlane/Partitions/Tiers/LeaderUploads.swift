@@ -24,6 +24,10 @@ final class LeaderUploads {
   private var isDeleting = false
   private lazy var search = PieceSearch(bucket, core.id)
   private let began: Int64
+  /// When the first goal of this leadership counts as overdue.
+  private var firstGoalDeadline: Instant?
+  /// The timestamp of the oldest record that the bucket lacked at that deadline.
+  private var backlogSince: Int64?
   /// The log's end when this leadership began.
   let initialEnd: Offset
   /// The `Lineage.choice` when it began. By the next one, another history may have replaced the manifest.
@@ -64,7 +68,7 @@ final class LeaderUploads {
     facts.stableEnd = min(stable, (log.damaged + log.damagedSegments).map(\.lowerBound).min() ?? facts.end)
     facts.closedEnd = log.config.isTiered ? log.activeSegmentOffset : .zero
     facts.epochs = log.epochs
-    facts.cleanedUpTo = log.config.compacts && !log.hasOffloadedRecords ? log.cleanedUpTo : nil
+    facts.cleanedUpTo = (log.config.compacts || core.isRenewing) && !log.hasOffloadedRecords ? log.cleanedUpTo : nil
     facts.mayUpload = log.config.mayUpload
     facts.mayAdopt = partition.mayAdopt && !isRefilled && (!partition.isMirror || partition.awaitsBucketUntil != nil)
     facts.orderedCut = partition.orderedCut
@@ -245,22 +249,34 @@ final class LeaderUploads {
       excerpt = try log.excerpt(from: range.lowerBound, upTo: range.upperBound, maxBytes: Piece.fullBytes, maxFiles: 32)
     } catch { return tier.failed(error, done) }
     let replaced = core.rangeToPreserve(in: excerpt.from..<excerpt.end, facts)
-    upload(excerpt, preserving: replaced, done) { [self] in publish(core.uploaded($0, asked: range, facts), done) }
+    upload(excerpt, preserving: replaced, denseFrom: compactableStart, done) { [self] in
+      publish(core.uploaded($0, asked: range, facts), done)
+    }
+  }
+
+  /// The end of the stored records, if compaction on any replica may have removed later ones, and a renewal is possible.
+  private var compactableStart: Offset? {
+    guard let end = manifest?.end, end > log.logStartOffset, log.config.compacts || log.cleanedUpTo > end,
+      !core.isRenewing, !log.hasOffloadedRecords, !partition.defersCompaction
+    else { return nil }
+    return end
   }
 
   /// Calls `next` when the object is stored, and `done` otherwise.
   ///
-  /// - Parameter replaced: offsets that the bucket already has. Nothing is stored if the excerpt lacks any of them.
+  /// - Parameters:
+  ///   - replaced: offsets that the bucket already has. Nothing is stored if the excerpt lacks any of them.
+  ///   - denseFrom: if the excerpt lacks a record from this offset on, a renewal begins instead.
   private func upload(
-    _ excerpt: LogExcerpt, preserving replaced: Range<Offset> = .zero ..< .zero, _ done: @escaping PartitionTier.Done,
-    next: @escaping (Piece) -> Void
+    _ excerpt: LogExcerpt, preserving replaced: Range<Offset> = .zero ..< .zero, denseFrom: Offset? = nil,
+    _ done: @escaping PartitionTier.Done, next: @escaping (Piece) -> Void
   ) {
     producers(at: excerpt.from, done) { [self] producers in
       let draft = newPiece(excerpt.from..<excerpt.end)
       let expiration = log.config.producerIDExpirationMs
       let spare = Parcel(tiers.spareBuffer)
       tiers.spareBuffer = []
-      data.loop.offload { () -> (Piece, [UInt8], ProducerStateTable, gapEnd: Offset?)? in
+      data.loop.offload { () -> (Piece, [UInt8], ProducerStateTable, gapEnd: Offset?, isDense: Bool)? in
         var piece = draft
         var bytes = spare.open()
         // With room for the index and for the next piece. Pages that are never written cost nothing.
@@ -269,12 +285,18 @@ final class LeaderUploads {
           let after = piece.seal(&bytes, aborted: excerpt.aborted, producers: producers, producerExpiration: expiration)
         else { return nil }
         let gapEnd = bytes[..<piece.recordBytes].withUnsafeBytes { Piece.endOfLastGap(in: $0, within: replaced) }
-        return (piece, bytes, after, gapEnd)
+        let added = min(denseFrom ?? excerpt.end, excerpt.end)..<excerpt.end
+        let isDense = bytes[..<piece.recordBytes].withUnsafeBytes { Piece.isDense($0, within: added) }
+        return (piece, bytes, after, gapEnd, isDense)
       } then: { [self] sealed in
         guard isCurrent else { return done(nil) }
-        guard let (piece, bytes, after, gapEnd) = sealed else {
+        guard let (piece, bytes, after, gapEnd, isDense) = sealed else {
           _ = partition.confirmDamage(by: .upkeep) { () throws(LogError) in try log.confirmDamage(in: excerpt) }
           return done(ObjectFailure(.damaged, "the log is damaged between offsets \(excerpt.from) and \(excerpt.end)"))
+        }
+        guard isDense else {
+          core.renew(cleanedUpTo: log.cleanedUpTo)
+          return done(nil)
         }
         if let gapEnd {
           core.keepPieces(below: gapEnd)
@@ -368,8 +390,21 @@ final class LeaderUploads {
 
   func backUp(completeAt moment: Int64) {
     guard partition.awaitsBucketUntil == nil else { return }
+    firstGoalDeadline = firstGoalDeadline ?? data.now + .seconds(5)
     // With acks=1, records are acknowledged above the high watermark.
     core.add(Uploader.Goal(log.logStartOffset..<log.logEndOffset, at: moment))
+  }
+
+  /// The moment from which the backup's lag counts. An election must not reset it, so a leader that cannot upload its
+  /// inherited backlog uses that backlog's age. It does not do so at once, because producers may set old timestamps.
+  private func completeAt() -> Int64 {
+    if let reached { return reached.at }
+    if backlogSince == nil, data.now >= firstGoalDeadline ?? .distantFuture, let manifest {
+      let first = max(manifest.end, log.logStartOffset, log.localStartOffset)
+      let timestamp = first < initialEnd ? (try? log.header(from: first))?.maxTimestamp : nil
+      backlogSince = timestamp.flatMap { $0 > 0 ? min($0, began) : nil } ?? began
+    }
+    return backlogSince ?? began
   }
 
   var problem: String? {
@@ -395,7 +430,7 @@ final class LeaderUploads {
     guard log.config.mayUpload, tiers.backsUp || log.config.isTiered else { return }
     figures.pendingRecords += max(0, partition.highWatermark - max(log.localStartOffset, manifest?.end ?? .zero))
     figures.backupLag = figures.backupLag.map {
-      max($0, data.loop.wallClock.subtracting(clamping: reached?.at ?? began))
+      max($0, data.loop.wallClock.subtracting(clamping: completeAt()))
     }
   }
 }

@@ -50,8 +50,9 @@ extension RestoreText {
     if findings.usesSpareCatalog || findings.partitions.contains(where: { !$0.badObjects.isEmpty }) {
       return "the backup is damaged, but a restore loses no record by that. Nothing was changed."
     }
-    guard findings.completeAt == nil else { return nil }
-    return "the backup is not known to be complete. Nothing was changed. To see why: \(clusterCommand("status"))"
+    guard findings.completeAt == nil || !findings.unfinishedPartitions.isEmpty else { return nil }
+    return "the backup is not known to be complete. Nothing was changed. A new topic needs one backup interval. "
+      + "For other reasons, see: \(clusterCommand("status"))"
   }
 
   /// A cluster's folder, and a command that deletes it if the bucket's name is known.
