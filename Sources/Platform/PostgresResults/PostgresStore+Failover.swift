@@ -46,12 +46,14 @@ extension PostgresStore {
     guard let floor = failover.withLock({ $0.floor }) else { return }
     let start = Self.requestStart.get() ?? .now
     if let checkedAt = server.checkedAt, checkedAt >= start { return }
-    if pool.hasPrimary, !failover.withLock({ $0.suspectsSplitBrain }) {
-      if isVerified(server) {
+    if pool.hasPrimary {
+      // A suspected primary is verified too, because that ends the trust in its predecessor.
+      if !isVerified(server) {
+        startVerification(floor)
+      } else if !failover.withLock({ $0.suspectsSplitBrain }) {
         server.checkedAt = start
         return
       }
-      startVerification(floor)
     }
     guard let cursors = try timelineCursors(on: server) else { return }
     guard let required = floor.current(from: cursors.offsets) else {
