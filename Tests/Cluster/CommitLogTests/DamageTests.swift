@@ -77,6 +77,49 @@ import Testing
     }
   }
 
+  @Test func aCorruptOffsetCountDoesNotMoveTheEnd() throws {
+    let disk = MemoryFileSystem()
+    let log = try openLog(disk)
+    try log.add(try makeBatch(2))
+    let lastBatch = log.sizeInBytes
+    try log.add(try makeBatch(3))
+    try log.close(clean: true)
+    disk.flipBit(of: "log/00000000000000000000.log", at: lastBatch + 25, bit: 3)
+    let again = try openAgain(disk, Offset(5), isClean: true)
+    #expect(again.logEndOffset == Offset(5))
+    #expect(again.damaged == [Offset(2)..<Offset(5)])
+  }
+
+  @Test func aMendedLogTakesRecordsThatItsLeaderHadGivenUp() throws {
+    let disk = MemoryFileSystem()
+    let original = try openLog(disk)
+    for _ in 0..<3 { try original.add(try makeBatch(1)) }
+    let all = try bytes(of: original)
+    try original.close(clean: true)
+    try disk.open("log/00000000000000000000.log", create: false).truncate(to: 0)
+    let log = try openAgain(disk, Offset(3), isClean: true)
+    log.beginMending()
+    try log.follow(Array(all.prefix(all.count / 3)))
+    try log.follow(Array(all.suffix(all.count / 3)))
+    #expect(try log.endOfLostRecords(at: .zero) == .zero)
+    #expect(try log.endOfLostRecords(at: Offset(1)) == Offset(2))
+    var patch = log.beginPatch()
+    try patch.stage(all[...], within: Offset(1)..<Offset(2))
+    #expect(try log.applyToGaps(patch, now: start))
+    #expect(try bytes(of: log) == all)
+  }
+
+  @Test(arguments: 0..<20) func aPowerFailureDoesNotBringBackDeletedSegments(seed: Int) throws {
+    var random = RandomSource(seed: UInt64(seed))
+    let disk = MemoryFileSystem()
+    let end = try write(disk, isClean: true, using: &random)
+    let log = try openAgain(disk, end, isClean: true)
+    try log.advanceLogStart(to: end)
+    #expect(try log.deleteOldSegments(now: start, highWatermark: end) > 0)
+    disk.crash(using: &random)
+    #expect(!disk.exists("log/00000000000000000000.log"))
+  }
+
   /// An older version does not keep the list of segments, so what it removed is not damage.
   @Test func anOutdatedListIsRemoved() throws {
     var random = RandomSource(seed: 1)

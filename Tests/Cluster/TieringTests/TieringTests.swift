@@ -45,6 +45,21 @@ private func claim(_ manifest: Manifest?, epoch: Int32 = 2, _ change: (inout Upl
   #expect(next.setAside == [piece(10, 20)])
 }
 
+/// Epoch 2 began at offset 12, within the records that the log has lost.
+@Test func anEpochThatBeganWithinLostRecordsIsNoOtherHistory() {
+  var manifest = stored()
+  manifest.epochs.assign(LeaderEpoch(2), startOffset: Offset(12))
+  func fork(lostUpTo end: Int64, nextEpoch: Int32) -> Offset? {
+    var epochs = stored().epochs
+    epochs.assign(LeaderEpoch(nextEpoch), startOffset: Offset(end))
+    return manifest.fork(from: epochs, within: Offset.zero..<Offset(30)) { max($0, Offset(end)) }
+  }
+  #expect(fork(lostUpTo: 15, nextEpoch: 2) == nil)
+  #expect(fork(lostUpTo: 20, nextEpoch: 3) == nil)
+  #expect(fork(lostUpTo: 15, nextEpoch: 3) == Offset(12))
+  #expect(fork(lostUpTo: 20, nextEpoch: 1) == Offset(12))
+}
+
 /// Epoch 2 begins at offset 22, and its leader deletes everything below 25 before it uploads more.
 @Test func recordsThatWereDeletedBeforeTheirUploadAreNoOtherHistory() {
   func successor(of manifest: Manifest, start: Int64, epochs: [(Int32, Int64)]) -> Manifest? {

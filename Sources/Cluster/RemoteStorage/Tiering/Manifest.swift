@@ -60,13 +60,19 @@ package struct Manifest: Equatable, Sendable {
   }
 
   /// The first offset at which a log has other records, for example after an unclean election. Nil if it has none.
-  func fork(from log: EpochCache, within range: Range<Offset>) -> Offset? {
+  ///
+  /// - Parameter endOfLoss: where the log continues if it has lost the record at an offset.
+  func fork(from log: EpochCache, within range: Range<Offset>, endOfLoss: (Offset) -> Offset = { $0 }) -> Offset? {
     let limit = min(end, range.upperBound)
     let changes = (epochs.entries + log.entries).map(\.startOffset) + [start, range.lowerBound]
     return changes.filter { $0 >= range.lowerBound && $0 < limit }.sorted().first { offset in
       guard let own = log.epoch(at: offset), let stored = epochs.epoch(at: max(offset, start)) else { return false }
       // Epochs only rise, so this also tells something about deleted records.
-      return offset < start ? own > stored : own != stored
+      guard offset >= start, own != stored else { return own > stored }
+      // A log forgets the epochs that began within lost records, so the next record decides.
+      let next = endOfLoss(offset)
+      if next < limit { return log.epoch(at: next) != epochs.epoch(at: next) }
+      return stored < own || stored > log.epoch(at: next) ?? own
     }
   }
 

@@ -22,7 +22,10 @@ extension Uploader {
   }
 
   /// - Parameter stored: nil if the manifest is missing or damaged.
-  package mutating func claim(_ stored: Manifest?, _ log: Log, wallClock: Int64) -> Claim {
+  /// - Parameter endOfLoss: where the log continues if it has lost the record at an offset.
+  package mutating func claim(
+    _ stored: Manifest?, _ log: Log, wallClock: Int64, endOfLoss: (Offset) -> Offset = { $0 }
+  ) -> Claim {
     state = .unclaimed
     guard let stored else {
       guard !log.hasOffloaded else { return .incomplete }
@@ -35,13 +38,13 @@ extension Uploader {
     case .own where stored.writer > epoch:
       state = .superseded
       return .superseded
-    case .own: return claim(own: stored, log, wallClock: wallClock)
+    case .own: return claim(own: stored, log, wallClock: wallClock, endOfLoss: endOfLoss)
     }
   }
 
-  private func claim(own stored: Manifest, _ log: Log, wallClock: Int64) -> Claim {
+  private func claim(own stored: Manifest, _ log: Log, wallClock: Int64, endOfLoss: (Offset) -> Offset) -> Claim {
     if log.hasOffloaded, !stored.covers(below: log.localStart, of: log.epochs) { return .incomplete }
-    let fork = stored.fork(from: log.epochs, within: log.start..<log.end)
+    let fork = stored.fork(from: log.epochs, within: log.start..<log.end, endOfLoss: endOfLoss)
     var reason = log.isMirror ? AsideReason.discarded : .lost
     var wanted = stored
     let lastEpoch = stored.epochs.epoch(at: stored.end - 1) ?? .none

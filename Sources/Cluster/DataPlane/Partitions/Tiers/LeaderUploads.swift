@@ -109,7 +109,9 @@ final class LeaderUploads {
     bucket.readManifest(of: core.id) { [self] result in
       guard case .success(let (stored, tag)) = result, isCurrent else { return done(result.failure) }
       self.tag = tag
-      let claim = core.claim(stored, facts, wallClock: data.storage.retentionTime)
+      let claim = core.claim(stored, facts, wallClock: data.storage.retentionTime) { [log] offset in
+        (try? log.endOfLostRecords(at: offset)) ?? offset
+      }
       switch claim {
       case .adopt, .foreign: break
       default: partition.awaitsBucketUntil = nil

@@ -173,10 +173,11 @@ extension PartitionLog {
     try afterFailureStop { () throws(LogError) in
       var index = segmentIndex(for: offset)
       let before = segments[index]
-      if before.size > 0,
+      let isFull =
         before.size + bytes.count > min(config.segmentBytes, Int(Int32.max))
-          || last.lastOffset - before.baseOffset > Int64(Int32.max)
-      {
+        || last.lastOffset - before.baseOffset > Int64(Int32.max)
+      // Records that the leader has given up may return from the backup, and fit only between segments.
+      if first.baseOffset > offset || (before.size > 0 && isFull) {
         try before.sealIndexes()
         try before.sync()
         index += 1

@@ -160,20 +160,19 @@ extension PartitionLog {
     guard !hasOffloadedRecords else { return 0 }
     var removed = 0
     var size = sizeInBytes
+    var wasRequested = false
     while removed < limit {
       let segment = segments[0]
       let isLast = segments.count == 1
       let end = isLast ? logEndOffset : segments[1].baseOffset
       guard segment.size > 0 || !isLast, end <= highWatermark else { break }
-      var isDue = end <= logStartOffset && !isLast
-      if config.deletes, !isDue {
-        if config.retentionMs >= 0 {
-          let newest = try segment.largestTimestamp()
-          isDue = now.subtracting(clamping: newest >= 0 ? newest : segment.created) > config.retentionMs
-        }
-        if config.retentionBytes >= 0, !isLast, Int64(size - segment.size) >= config.retentionBytes { isDue = true }
+      let isHidden = end <= logStartOffset && !isLast
+      var isExpired = false
+      do throws(LogError) { isExpired = try exceedsRetention(segment, logBytes: size, now: now) } catch {
+        guard isHidden else { throw error }
       }
-      guard isDue, !isHeldByJournal(below: end) else { break }
+      guard isHidden || isExpired, !isHeldByJournal(below: end) else { break }
+      if !isExpired { wasRequested = true }
       if offloadedBelow > .zero { try afterFailureStop(removeOffloadMark) }
       let hasSnapshot = isLast ? try beginBehindOnlySegment(now: now) : true
       invariant(
@@ -199,7 +198,23 @@ extension PartitionLog {
     if removed > 0 { try forgetDamageBelowStart() }
     // The file is written later. Old entries in it do no harm, and this must free space even if the disk is full.
     if removed > 0, epochs.advanceStart(to: logStartOffset) { areEpochsUnwritten = true }
+    if wasRequested, config.deletes {
+      // An erasure takes the smaller size as proof, so a power failure must not bring these files back.
+      try afterFailureStop { () throws(LogError) in
+        try io { () throws(FileError) in try fileSystem.syncDirectory(directory) }
+      }
+    }
     return removed
+  }
+
+  private func exceedsRetention(_ oldest: LogSegment, logBytes: Int, now: Int64) throws(LogError) -> Bool {
+    guard config.deletes else { return false }
+    if config.retentionBytes >= 0, oldest !== active, Int64(logBytes - oldest.size) >= config.retentionBytes {
+      return true
+    }
+    guard config.retentionMs >= 0 else { return false }
+    let newest = try oldest.largestTimestamp()
+    return now.subtracting(clamping: newest >= 0 ? newest : oldest.created) > config.retentionMs
   }
 
   /// Begins a new segment because the only one will be deleted. Its indexes need not be written any more.

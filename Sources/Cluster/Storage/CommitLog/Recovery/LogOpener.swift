@@ -237,7 +237,14 @@ final class LogOpener {
     } else if !recovery.scansAll, epochs != nil {
       let last = segments[segments.count - 1]
       let (next, end) = try last.nextOffset()
-      if end == last.size, next >= recoveryPoint || !recovery.repairs { return Found(end: next) }
+      var isEndValid = next >= recoveryPoint || !recovery.repairs
+      // A corrupt offset count makes the last batch reach past the end at which the log was closed.
+      if recovery.repairs, next > recoveryPoint, let (header, position) = try last.find(recoveryPoint),
+        header.baseOffset < recoveryPoint
+      {
+        isEndValid = try BatchReader(last.file).hasValidChecksum(header, at: position)
+      }
+      if end == last.size, isEndValid { return Found(end: next) }
       first = segments.count - 1
     }
     var cache = epochs ?? EpochCache()

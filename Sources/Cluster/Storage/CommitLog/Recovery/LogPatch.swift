@@ -111,6 +111,20 @@ extension PartitionLog {
     return try apply(patch, now: now)
   }
 
+  /// Where the log continues if it has lost the record at `offset`. Otherwise, or if that is unknown, `offset` itself.
+  package func endOfLostRecords(at offset: Offset) throws(LogError) -> Offset {
+    guard offset >= max(localStartOffset, cleanedUpTo) else { return offset }
+    for segment in segments[segmentIndex(for: offset)...] {
+      var place = try segment.place(of: max(offset, segment.baseOffset))
+      while case .batch(let header, _) = place {
+        guard header.isPlaceholder else { return max(offset, header.baseOffset) }
+        place = try segment.place(of: header.nextOffset)
+      }
+      guard case .end = place else { return offset }
+    }
+    return max(offset, logEndOffset)
+  }
+
   /// Whether only closed segments reach into the run, and have nothing but placeholders from its start on.
   private func canVacate(_ run: Range<Offset>) throws(LogError) -> Bool {
     let last = segmentIndex(for: run.upperBound - 1)

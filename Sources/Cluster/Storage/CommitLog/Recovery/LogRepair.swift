@@ -173,6 +173,9 @@ struct LogRepair {
   /// the batch is incomplete.
   private func damagedEnd(at position: Int, from next: Offset) throws(LogError) -> Offset? {
     guard let header = try reader.header(at: position, end: segment.size) else { return nil }
+    if header.baseOffset == next, try hasOnlyCorruptDelta(header, at: position) {
+      return next + Int64(header.recordCount)
+    }
     let most: Int64 = 1 << 20
     guard header.baseOffset >= next, header.baseOffset < next + most, Int64(header.lastOffsetDelta) < most,
       isPossible(header)
@@ -182,6 +185,19 @@ struct LogRepair {
       return next + (Int64(header.lastOffsetDelta) + 1)
     }
     return header.nextOffset
+  }
+
+  /// Whether the checksum is valid with the last offset delta that the record count implies.
+  private func hasOnlyCorruptDelta(_ header: RecordBatchHeader, at position: Int) throws(LogError) -> Bool {
+    guard header.recordCount > 0, header.lastOffsetDelta != header.recordCount - 1, header.totalSize <= Self.searchReach
+    else { return false }
+    var batch = try reader.batch(header, at: position)
+    guard batch.count == header.totalSize else { return false }
+    // The delta follows the two bytes of the attributes.
+    let field = RecordBatchHeader.checksummedFrom + 2
+    let delta = withUnsafeBytes(of: (header.recordCount - 1).bigEndian) { Array($0) }
+    batch.replaceSubrange(field..<field + delta.count, with: delta)
+    return batch[RecordBatchHeader.checksummedFrom...].withUnsafeBytes { CRC32C.checksum($0) } == header.crc
   }
 
   /// A split may copy nearly the whole segment.
