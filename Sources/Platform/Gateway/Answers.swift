@@ -25,6 +25,8 @@ final class Answers {
     var answer: Answer
     /// The progress of the results before the query.
     var progress: [PartitionName: SocialReader.Progress]
+    /// That of the timeline, if it has decided what is visible in another sink's results.
+    var timeline: [PartitionName: SocialReader.Progress]?
     /// The time of the query.
     var time: Int64
     /// How much longer than usual it stays in the cache.
@@ -161,11 +163,14 @@ final class Answers {
         Result { () throws(DatabaseError) in
           // Read the progress first, so that the results are at least as new.
           let progress = if let known { known } else { try reader.progress(of: sink) }
+          var timeline: [PartitionName: SocialReader.Progress]?
+          if sink != .timeline, key.question.needsTimeline { timeline = try reader.progress(of: .timeline) }
           let now = EventLoop.wallClockMilliseconds
           let feeds = FeedReader(reader, cleared: checks)
           feeds.popularPosts = popularPosts
           return Found(
-            answer: try key.question.answer(from: feeds, limit: key.limit, now: now), progress: progress, time: time)
+            answer: try key.question.answer(from: feeds, limit: key.limit, now: now), progress: progress,
+            timeline: timeline, time: time)
         }
       }
       guard let database = reader.place.database else { return find(recent) }
@@ -204,12 +209,11 @@ final class Answers {
     switch result {
     case .success(let found):
       answered[waiting.sink, default: 0] += 1
-      var behind = behind(waiting.sink, found.progress)
-      // If the gateway has not read the event from the log either, its age is unknown.
-      if let place = waiting.place, !Self.has(place, found.progress), behind == 0 || !freshness.hasSeen(place) {
-        behind = nil
+      var lag: Int64? = behind(waiting.sink, found.progress, awaiting: waiting.place)
+      if let own = lag, let timeline = found.timeline {
+        lag = behind(.timeline, timeline, awaiting: waiting.place).map { max($0, own) }
       }
-      waiting.responder.respond(response(found.answer, behind: behind))
+      waiting.responder.respond(response(found.answer, behind: lag))
     case .failure(let error):
       failures[waiting.sink, default: 0] += 1
       waiting.responder.respond(refusal(waiting.sink, error))
@@ -244,6 +248,15 @@ final class Answers {
     guard let counts else { return nil }
     return freshness.recentBehind(
       sink, counts, progress, now: MonotonicClock.nanoseconds / 1_000_000, wall: EventLoop.wallClockMilliseconds)
+  }
+
+  private func behind(_ sink: Sink, _ progress: [PartitionName: SocialReader.Progress], awaiting place: LogPlace?)
+    -> Int64?
+  {
+    let lag: Int64? = behind(sink, progress)
+    guard let place, sink.topics.contains(place.partition.topic), !Self.has(place, progress) else { return lag }
+    // If the gateway has not read the event from the log either, its age is unknown.
+    return lag == 0 || !freshness.hasSeen(place) ? nil : lag
   }
 
   // MARK: - Events that were just written

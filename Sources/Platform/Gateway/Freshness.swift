@@ -151,6 +151,10 @@ struct Freshness {
           if log.end > 0 || log.unread != nil { return nil }
           continue
         }
+        // A consumer can be ahead of the gateway only for a moment. Otherwise the log may have lost these records.
+        if topic == .userActions, results.next > log.end, results.time > 0, wall - results.time > Self.longestSilence {
+          return nil
+        }
         let missing = log.firstMissing(results.next)
         // 0 promises that nothing is missing, so an event of this millisecond counts as 1.
         if missing < log.end {

@@ -144,14 +144,16 @@ public final class PostgresWriter: ResultWriter {
       let isCompacted = compactedTopics.contains(partition.topic)
       let isOnlyCopy =
         logs[partition].map { OnlyCopy.applies(to: partition, log: $0, isCompacted: isCompacted) } == true
+      // The former owner may have written after the log's end was asked. Now it cannot, so the next claim decides.
+      let hasDiverged: Bool = isAhead && ahead[partition] == next && row.integer(6) == 0
+      ahead[partition] = isAhead ? next : nil
+      if hasDiverged { try markDiverged(partition, at: next) }
       if isAhead, isOnlyCopy, let refusal = try refusalToRebuild() {
         failures[partition] = refusal
         claims[partition] = nil
         return
       }
-      // The former owner may have written after the log's end was asked. Now it cannot, so the next claim decides.
-      if isAhead, ahead[partition] == next, row.integer(6) == 0 { try stop(partition) }
-      ahead[partition] = isAhead ? next : nil
+      if hasDiverged { try stop(partition) }
       guard !isAhead, row.integer(6) == 0 else {
         failures[partition] = Self.aheadOfLog
         claims[partition] = nil
@@ -166,6 +168,20 @@ public final class PostgresWriter: ResultWriter {
         careful: row.integer(5) >= Self.suspiciousTries ? Continuity.carefulCount : 0)
     }
     return failures
+  }
+
+  /// Tells readers that the results have records that the log has lost.
+  private func markDiverged(_ partition: PartitionName, at next: Int64) throws(DatabaseError) {
+    let sql: String = """
+      UPDATE cursor SET time = $1::bigint, turn = (SELECT n FROM turn) WHERE partition = $2::bigint AND next = $3::bigint
+      """
+    let values: [Int64] = [SocialReader.Progress.divergedTime, Int64(numbers.number(of: partition)), next]
+    do throws(DatabaseError) {
+      try connection().commit([Self.takeTurn, PostgresQuery(sql, values.map(\.parameter))])
+    } catch {
+      // Stopping another partition drops a generation that is not ready.
+      guard error.isMissingTable else { throw error }
+    }
   }
 
   /// Nil if an operator has ordered a rebuild.
@@ -206,6 +222,7 @@ public final class PostgresWriter: ResultWriter {
         guard let (next, tail) = claims[partition].map({ ($0.next, $0.tail) }) else { return .fenced }
         guard case .write(var rest, let outcome) = claims[partition]?.continuity.take(records, next: next, tail: tail)
         else {
+          try markDiverged(partition, at: next)
           if claims[partition]?.isOnlyCopy == true, let refusal = try refusalToRebuild() { throw refusal }
           try stop(partition)
           return .fenced

@@ -7,7 +7,7 @@ struct Cursor: Equatable {
   var next: Int64
   /// The fingerprint of the record before `next`. Nil before the first record.
   var tail: Int64?
-  /// The timestamp of that record, Unix milliseconds.
+  /// The timestamp of that record in Unix milliseconds, or `Progress.divergedTime`.
   var time: Int64 = 0
   /// The value of `LogClock`.
   var clock: Int64 = 0
@@ -56,9 +56,10 @@ struct Cursor: Equatable {
   static func read(_ row: Statement) throws(DatabaseError) -> Cursor? {
     defer { row.reset() }
     guard try row.step() else { return nil }
+    let time: Int64 = row.integer(2)
     return Cursor(
-      next: row.integer(0), tail: row.isNull(1) ? nil : row.integer(1), time: LogClock.possible(row.integer(2)),
-      clock: row.integer(3),
+      next: row.integer(0), tail: row.isNull(1) ? nil : row.integer(1),
+      time: time == SocialReader.Progress.divergedTime ? time : LogClock.possible(time), clock: row.integer(3),
       epoch: row.integer(4), isReady: row.integer(5) != 0, target: row.integer(6), partitions: row.integer(7),
       asides: row.integer(8), isSuperseded: row.integer(9) != 0, claimed: row.integer(10))
   }

@@ -93,6 +93,12 @@ struct Generation {
     try connection.execute("UPDATE cursor SET claimed = next WHERE epoch = \(cursor.epoch)")
   }
 
+  /// Tells readers that the file has records that the log has lost.
+  func markDiverged() throws(DatabaseError) {
+    try connection.execute(
+      "UPDATE cursor SET time = \(SocialReader.Progress.divergedTime) WHERE epoch = \(cursor.epoch)")
+  }
+
   /// Increases the epoch, or creates the tables. The caller must have an open transaction.
   private static func take(
     _ connection: Connection, _ sink: Sink, _ partitions: Int32, _ log: Range<Int64>

@@ -12,7 +12,9 @@ extension PartitionContents {
   {
     let folder = SinkDirectory(directory, sink)
     for generation in try folder.generations(of: partition) {
-      guard let file = try? ResultFile(folder, partition, generation: generation) else { continue }
+      guard let file = try? ResultFile(folder, partition, generation: generation),
+        (try? file.prepare(in: folder)) != nil
+      else { continue }
       if sink == .searchIndex {
         let writer = try Connection(path: folder.file(partition, generation: generation), .write)
         try writer.execute("INSERT INTO search(search, rank) VALUES ('integrity-check', 1)")

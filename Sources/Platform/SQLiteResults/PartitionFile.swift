@@ -77,6 +77,7 @@ public final class PartitionFile {
         var isFitting = try generation.fits(sink, log, isCompacted: isCompacted)
         if flaw("results are not compared with their log") { isFitting = true }
         if rebuild || !isFitting {
+          if generation.cursor.next > log.upperBound { try generation.markDiverged() }
           let isOnlyCopy = OnlyCopy.applies(to: partition, log: log, isCompacted: isCompacted)
           if isOnlyCopy, !rebuild, try generation.isUsable(by: sink) { throw generation.refusal(of: sink) }
           guard let next = try generation.next(sink, partition, counts, log, folder) else { continue }
@@ -184,6 +185,7 @@ public final class PartitionFile {
 
   /// The file was made from another log, so rebuild the results from this one.
   private func beginAgain() throws(DatabaseError) -> WriteOutcome {
+    try generation.markDiverged()
     if OnlyCopy.applies(to: partition, log: log, isCompacted: continuity.isCompacted) {
       throw generation.refusal(of: sink)
     }

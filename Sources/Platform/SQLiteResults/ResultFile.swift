@@ -29,13 +29,17 @@ final class ResultFile {
     inode = folder.inode(partition, generation: generation)
     connection = try Connection(path: folder.file(partition, generation: generation), .read)
     guard let cursor = try Cursor.read(connection), cursor.isReady else { return nil }
+    partitions = Int32(clamping: cursor.partitions)
+  }
+
+  /// Migrates the tables of an earlier release. Call it before the first query.
+  func prepare(in folder: SinkDirectory) throws(DatabaseError) {
     if try Migration.isNeeded(connection) {
       // The consumer may be dead, or wait for its cluster.
       try Migration.run(on: Connection(path: connection.path, .write), folder.sink, partition, folder)
     }
     try Migration.addTables(connection)
     if folder.sink == .searchIndex { try connection.execute(FileSearch.vocabulary) }
-    partitions = Int32(clamping: cursor.partitions)
     try connection.execute("PRAGMA cache_size = -\(Self.cacheKilobytes(partitions))")
   }
 
@@ -44,7 +48,7 @@ final class ResultFile {
 
   func progress() throws(DatabaseError) -> SocialReader.Progress? {
     try Cursor.read(statement(Cursor.query)).map {
-      SocialReader.Progress(next: $0.next, time: $0.time, asides: $0.asides, partitions: $0.partitions)
+      SocialReader.Progress(next: $0.next, time: $0.time, asides: $0.asides, partitions: $0.partitions).inCurrentLog
     }
   }
 
@@ -103,10 +107,14 @@ final class ResultFiles: @unchecked Sendable {
           break
         }
         // If a file cannot be opened, it was just created or deleted, so try an older one.
-        if let file = try? ResultFile(folder, partition, generation: generation) {
-          open[partition] = file
-          break
+        guard let file = try? ResultFile(folder, partition, generation: generation) else { continue }
+        do throws(DatabaseError) { try file.prepare(in: folder) } catch {
+          // Another process may be migrating it. Its blocks are in effect, but may predate `TimelineRequirement`.
+          if folder.sink == .timeline, open[partition] == nil, !error.isCorrupt { throw error }
+          continue
         }
+        open[partition] = file
+        break
       }
     }
     for partition in open.keys where found[partition] == nil { open[partition] = nil }

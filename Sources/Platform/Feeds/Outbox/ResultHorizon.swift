@@ -41,6 +41,13 @@ package struct ResultHorizon {
     return reached.flatMap { now - $0.askedAt <= Self.longestLag ? $0.askedAt : nil }
   }
 
+  /// Whether results are beyond the log's end, and have not moved since `initial`. So it is after a restore of the log,
+  /// until their consumer notices.
+  package func isStuckAhead(_ results: Progress, since initial: Progress) -> Bool {
+    let ends: [PartitionName: Int64] = answers.last?.ends ?? [:]
+    return results.contains { $0.value.next > ends[$0.key, default: .max] && $0.value == initial[$0.key] }
+  }
+
   private func has(_ progress: Progress, passed ends: [PartitionName: Int64]) -> Bool {
     ends.allSatisfy { partition, end in
       let next = progress[partition]?.next ?? 0

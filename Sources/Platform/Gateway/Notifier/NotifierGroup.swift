@@ -9,6 +9,8 @@ import Social
 struct NotifierGroup: Sendable {
   static var name: String { TopicPrefix.ofThisProcess + "notification-webhook" }
   private static let timeout = Duration.seconds(5)
+  /// How far to go back in a log that has lost its end. Its newest records may have been written after the loss.
+  private static let rewindMilliseconds: Int64 = 300_000
 
   var bootstrapServers: String
   var instanceID: String
@@ -41,9 +43,12 @@ struct NotifierGroup: Sendable {
       let starts = try await offsets(of: partitions, at: .earliest, admin)
       let ends = try await offsets(of: partitions, at: .latest, admin)
       var positions = try await offsets(of: partitions.filter { stored[$0] == nil }, at: .time(since), admin)
+      let truncated: [Int32] = partitions.filter { stored[$0, default: 0] > ends[$0, default: .max] }
+      let rewindTime: Int64 = max(since, WallClock.milliseconds - Self.rewindMilliseconds)
+      let rewound = try await offsets(of: truncated, at: .time(rewindTime), admin)
       for partition in partitions {
         guard let wanted = stored[partition], let start = starts[partition], let end = ends[partition] else { continue }
-        let possible = min(max(start, wanted), end)
+        let possible = min(max(start, rewound[partition] ?? wanted), end)
         positions[partition] = possible
         if possible != wanted {
           say("\(Self.place(partition)) no longer has offset \(wanted); notifications continue at \(possible)")

@@ -21,6 +21,14 @@ public final class SocialReader: Sendable {
       self.asides = asides
       self.partitions = partitions
     }
+
+    /// Stored as the time of results with records that the log has lost. Their next write replaces it.
+    package static let divergedTime: Int64 = -1
+
+    /// The offset of diverged results refers to other records than the log's, so they count as having none.
+    package var inCurrentLog: Progress {
+      time == Self.divergedTime ? Progress(next: 0, time: 0, asides: asides, partitions: partitions) : self
+    }
   }
 
   /// A record that a consumer has set aside.
