@@ -123,3 +123,13 @@ def test_reads_fail_while_a_file_of_the_timeline_cannot_be_migrated(broker, stac
         gateway.get("/v1/users/2/posts?as=1", status=503)
         file.executescript("ALTER TABLE obstacle RENAME TO mark_arrival")
     assert gateway.get("/v1/users/2/posts?as=1")["posts"] == []
+
+
+def test_a_gateway_is_not_readable_while_the_timeline_is_first_built(broker, stack):
+    folder = broker.directory / "platform/timeline"
+    folder.mkdir(parents=True)
+    (folder / "user-actions-0.1.db").touch()
+    gateway = own(stack, Gateway(broker.bootstrap, broker.directory, "--create-topics"))
+    until(lambda: gateway.ask("GET", "/health/readable")[0] == 503, 30, "the load balancer is told")
+    own(stack, Consumer("timeline", broker, broker.directory))
+    until(lambda: gateway.ask("GET", "/health/readable")[0] == 200, 60, "the timeline is built")

@@ -87,5 +87,7 @@ extension SocialReader {
     return try progress(of: sink)
   }
 
+  package var isBuildingTimelineFiles: Bool { (try? (store as? FileStore)?.isBuildingTimeline()) == true }
+
   public var place: ResultPlace { (store as? PostgresStore).map(ResultPlace.database) ?? .files(store.description) }
 }

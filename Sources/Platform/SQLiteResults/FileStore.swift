@@ -49,6 +49,12 @@ package final class FileStore: ResultStore {
     if try files(.timeline, only: nil, { Self.isComplete($0) }) { try? TimelineRequirement(in: directory).set() }
   }
 
+  /// Whether the timeline's consumer has begun, but some partition has no results yet, as after a restore of the log.
+  package func isBuildingTimeline() throws(DatabaseError) -> Bool {
+    if try files(.timeline, only: nil, { Self.isComplete($0) }) { return false }
+    return try !SinkDirectory(directory, .timeline).generations().isEmpty
+  }
+
   private var isTimelineRequired: Bool {
     hasSeenRequirement.withLock { hasSeen in
       hasSeen = hasSeen || TimelineRequirement(in: directory).isSet

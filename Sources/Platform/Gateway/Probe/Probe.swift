@@ -32,6 +32,7 @@ final class Probe {
   private let say: @Sendable (String) -> Void
   private var timer: (any Timer)?
   private var isReading = false
+  private var isBuildingTimeline: Bool = false
   private var asides = AsideWatch()
   private var errors: [Sink: Int] = [:]
   private(set) var core = ProbeCore()
@@ -43,7 +44,9 @@ final class Probe {
   var afterReading: () -> Void = {}
 
   /// Whether the gateway can answer reads, for load balancers.
-  var isReadable: Bool { database?.isReadable != false && Sink.allCases.allSatisfy { core.results(of: $0).isReadable } }
+  var isReadable: Bool {
+    (database?.isReadable ?? !isBuildingTimeline) && Sink.allCases.allSatisfy { core.results(of: $0).isReadable }
+  }
 
   /// `name` tells the gateway from others.
   init(
@@ -113,8 +116,9 @@ final class Probe {
           sink: sink, progress: progress, aside: grown.flatMap { try? reader.newestAside(of: sink, in: $0) },
           errors: reader.errors(of: sink).count)
       }
-      return (readings, database?.renewed())
-    } then: { [self] readings, database in
+      return (readings, database?.renewed(), reader.isBuildingTimelineFiles)
+    } then: { [self] readings, database, isBuilding in
+      isBuildingTimeline = isBuilding
       self.database = database
       isReading = false
       for reading in readings { take(reading) }
