@@ -15,7 +15,7 @@ import pytest
 
 from support.paths import ROOT
 
-NEEDED = ("bash", "cat", "dirname", "env", "sed", "uname", "tee", "chmod", "rm", "mkdir", "true")
+NEEDED = ("bash", "cat", "dirname", "env", "sed", "uname", "tee", "chmod", "rm", "mkdir", "mktemp", "true")
 LIBRARIES = ("libuv1-dev", "librdkafka-dev", "libmicrohttpd-dev", "libsqlite3-dev", "libzstd-dev")
 
 
