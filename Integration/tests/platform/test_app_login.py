@@ -138,3 +138,13 @@ def test_wrong_options_are_explained(gateway, keys, scratch):
         words = [PLATFORM, "gateway", "--port", free_port(), "-b", gateway.words[5], "--data-dir", scratch, *options]
         ended = subprocess.run(list(map(str, words)), capture_output=True, text=True, timeout=30, check=False)
         assert ended.returncode != 0 and cause in ended.stderr, ended.stderr
+
+
+@pytest.mark.parametrize("path", ["search?q=guess", "users/ada/notifications", "users/ada/unread"])
+def test_responses_that_depend_on_hidden_texts_are_padded(gateway, path):
+    """A lower bound, so a slow machine cannot fail it."""
+    headers = {"Authorization": f"Bearer {token(sub='ada')}"}
+    for _ in range(5):
+        began = time.monotonic()
+        assert gateway.ask("GET", f"/v1/{path}", None, headers)[0] == 200
+        assert time.monotonic() - began >= 0.025

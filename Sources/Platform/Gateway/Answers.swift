@@ -40,6 +40,7 @@ final class Answers {
     var since: Int64
     /// The event that the answer should include.
     var place: LogPlace?
+    var isPadded: Bool = false
     var sink: Sink { key.question.sink }
   }
 
@@ -56,6 +57,7 @@ final class Answers {
   private var idle: [Sink: [SocialReader]]
   private let say: @Sendable (String) -> Void
   private var timer: LoopTimer?
+  private let padding: ResponsePadding
 
   var freshness = Freshness()
   /// Nil until the topics were found.
@@ -104,17 +106,19 @@ final class Answers {
     let more = reader.place.database == nil ? 1 : 3
     idle = Dictionary(uniqueKeysWithValues: Sink.allCases.map { ($0, [reader] + (0..<more).map { _ in reader.another() }) })
     self.say = say
+    padding = try ResponsePadding(loop)
     timer = try LoopTimer(loop) { [weak self] in self?.lookForEvents() }
   }
 
   func close() {
     timer?.close()
     timer = nil
+    padding.close()
     queues = [:]
     patients = [:]
   }
 
-  func answer(_ question: Question, limit: Int, after place: LogPlace?, _ responder: HTTPResponder) {
+  func answer(_ question: Question, limit: Int, after place: LogPlace?, isPadded: Bool, _ responder: HTTPResponder) {
     guard open < Self.maximumOpen else {
       return responder.respond(Refusal.busy("\(open) requests are already waiting; try again after a second").response)
     }
@@ -127,7 +131,7 @@ final class Answers {
     let now = MonotonicClock.nanoseconds
     var waiting = Waiting(
       key: Key(question: question, limit: limit), responder: responder,
-      since: question.isAboutEverybody ? now - Self.cacheNanoseconds : .max)
+      since: question.isAboutEverybody ? now - Self.cacheNanoseconds : .max, isPadded: isPadded)
     guard let place else { return ask(waiting) }
     waiting.since = .max
     waiting.place = place
@@ -146,7 +150,7 @@ final class Answers {
     while let reader = idle[sink]?.last, let waiting = queues[sink]?.first {
       queues[sink]?.removeFirst()
       if let found = cache[waiting.key], found.time + found.extraNanoseconds >= waiting.since {
-        respond(waiting, .success(found))
+        send(response(to: waiting, .success(found)), to: waiting)
       } else {
         idle[sink]?.removeLast()
         ask(reader, waiting)
@@ -188,7 +192,12 @@ final class Answers {
         cache = cache.filter { time - $0.value.time < Self.cacheNanoseconds + $0.value.extraNanoseconds }
         cache[key] = found
       }
-      respond(waiting, result)
+      let reply: HTTPResponse = response(to: waiting, result)
+      if waiting.isPadded {
+        padding.hold(since: time) { self.send(reply, to: waiting) }
+      } else {
+        send(reply, to: waiting)
+      }
       askNext(sink)
     }
   }
@@ -204,8 +213,12 @@ final class Answers {
     if reader.place.database != nil, time > lastProgress[sink]?.time ?? .min { lastProgress[sink] = (progress, time) }
   }
 
-  private func respond(_ waiting: Waiting, _ result: Result<Found, DatabaseError>) {
+  private func send(_ response: HTTPResponse, to waiting: Waiting) {
     open -= 1
+    waiting.responder.respond(response)
+  }
+
+  private func response(to waiting: Waiting, _ result: Result<Found, DatabaseError>) -> HTTPResponse {
     switch result {
     case .success(let found):
       answered[waiting.sink, default: 0] += 1
@@ -213,10 +226,10 @@ final class Answers {
       if let own = lag, let timeline = found.timeline {
         lag = behind(.timeline, timeline, awaiting: waiting.place).map { max($0, own) }
       }
-      waiting.responder.respond(response(found.answer, behind: lag))
+      return response(found.answer, behind: lag)
     case .failure(let error):
       failures[waiting.sink, default: 0] += 1
-      waiting.responder.respond(refusal(waiting.sink, error))
+      return refusal(waiting.sink, error)
     }
   }
 

@@ -313,7 +313,10 @@ final class GatewayService: @unchecked Sendable {
       let question = try read.question(parameters).withRole(of: caller, request)
       if question.isForModerators, !caller.mayModerate { throw Refusal.notAModerator }
       if let owner = question.owner, !caller.mayAct(as: owner) { throw Refusal.forbidden("user", to: caller) }
-      answers.answer(question, limit: try parameters.limit(), after: try parameters.after(), responder)
+      // Other callers can read as any user anyway.
+      let isPadded: Bool = question.selectsByText && caller != .anyone
+      answers.answer(
+        question, limit: try parameters.limit(), after: try parameters.after(), isPadded: isPadded, responder)
     } catch { responder.respond(error.response) }
   }
 

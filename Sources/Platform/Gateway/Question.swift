@@ -59,6 +59,14 @@ extension Question {
     }
   }
 
+  /// Whether its work depends on what hidden posts say.
+  var selectsByText: Bool {
+    switch self {
+    case .search, .notifications, .unread: true
+    default: false
+    }
+  }
+
   /// The counts would tell users of reports.
   var isForModerators: Bool {
     switch self {
