@@ -12,7 +12,7 @@ import pytest
 from releases.stored_bucket import await_backup
 from support.services import bucket as store
 from support.cluster import Cluster
-from support.commands import ok, run
+from support.commands import ok
 from support.platform.gateway import GatewayClient, post
 from support.paths import PROGRAM
 from support.waiting import until
@@ -239,9 +239,10 @@ def test_data_without_any_record_of_its_options_does_not_start_with_the_defaults
     cluster.down()
     files = list(cluster.directory.glob("options.json*"))
     for file in files:
-        file.chmod(0)
-    unprivileged = ["setpriv", "--bounding-set=-all", "--inh-caps=-all"] if os.geteuid() == 0 else []
-    assert "chown" in run(*unprivileged, PROGRAM, "up", "--detach", "--data-dir", cluster.directory).error
+        # Stands for another user's file, because permissions do not stop root.
+        file.unlink()
+        os.mkfifo(file)
+    assert "chown" in restart(cluster, code=1)
     for file in [*files, cluster.directory / "broker-1" / "server.properties"]:
         file.unlink()
     assert "No broker property was recovered" in restart(cluster, *cluster.options, code=1)
