@@ -43,7 +43,7 @@ enum PlatformCommand {
     ]
   ) { arguments in
     try GatewayAccess.checkLogin(arguments)
-    let results = try SharedOptions.results(arguments)
+    var database: PostgresStore? = try SharedOptions.results(arguments).database
     let servers = try SharedOptions.servers(arguments)
     let port = arguments[ownPort]
     let options = try options(arguments, servers: servers, port: port)
@@ -58,13 +58,15 @@ enum PlatformCommand {
       return await reportExits(in: options.dataDirectory, Up.policy(arguments))
     }
     // Fail here if the cluster does not answer. Otherwise only the logs of the processes would say so.
-    if let database = results.database { try await check(database, for: options.directory.path) }
+    if let database { try await check(database, for: options.directory.path) }
     _ = try await SharedOptions.connect(arguments)
-    if let database = results.database {
+    if let database {
       try await prepare(database, on: servers, acceptsPartialLog: arguments[ResultOptions.partialLog])
     } else {
       try await PlatformIdentity(directory: options.directory.path).requireAlone(in: Sink.allCases, on: servers, say: Up.say)
     }
+    // Closes its connections, which the consumers may need.
+    database = nil
     let platform = try platform(options)
     platform.supervise(Up.policy(arguments), say: Up.say)
     let step = Supervisor.Step(platform) { _ in
