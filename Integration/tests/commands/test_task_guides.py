@@ -34,4 +34,4 @@ def test_the_guides_commands_have_their_effects(start_cluster):
     assert [record["value"] for record in records] == ["Lisbon", None]
 
     paste(*blocks("guides/authorization.md", "sh"))
-    assert len(json.loads(paste("streamsocial acls list --output json"))) == 4
+    assert len(json.loads(paste("streamsocial acls list --output json"))) == 10
