@@ -72,6 +72,47 @@ def test_a_name_of_several_users_stops_the_import(tmp_path, users, author, quest
     assert len(report["questions"]) == questions and "post" not in report["types"]
 
 
+@pytest.mark.parametrize(
+    ("table", "text", "stops"),
+    [
+        ("blocks", "user_id,target_id\n1,bob\n", True),
+        ("blocks", "blocker_id,blocked_id\n@Ada,2\n", True),
+        ("blocks", "user_id,target_id\n1,1984\n", True),
+        ("blocks", "user_id,target_id\n1,unknown\n", True),
+        ("mutes", "user_id,target_id\nada,bob\n", True),
+        ("blocks", "user,target\nada,bob\n", False),
+        ("blocks", "user_id,target_id\n1,2\n1,99\n", False),
+    ],
+)
+def test_a_handle_in_a_blocks_id_column_stops_the_import(tmp_path, table, text, stops):
+    report = load(tmp_path, "--dry-run", users="id,username\n1,ada\n2,bob\n3,1984\n4,2\n", posts=POST, **{table: text})
+    assert ["a handle" in str(question) for question in report["questions"]] == [True] * stops
+    assert ("post" not in report["types"]) == stops
+
+
+def test_the_rows_of_a_copied_export_show_its_age(start_cluster):
+    directory = start_cluster(brokers=1).directory
+    posts = "id,user_id,text,created_at,status,deleted_at\n1,1,essay,2021-03-05,{}\n"
+    second, third = "2,1,more,2021-04-05,published,\n", "3,1,news,2021-05-05,published,\n"
+    users, joined = "id,created_at,deleted\n1,2020-01-01,f\n2,2020-01-02,{}\n", "3,2020-01-03,f\n"
+    load(directory, "--no-wait", age=1200, users=users.format("f") + joined, posts=posts.format("published,") + second)
+
+    def deletes(*flags, **tables):
+        report = load(directory, "--dry-run", "--allow-partial", *flags, **tables)
+        found = bool({"delete", "account_deleted"} & set(report["types"]))
+        assert found != ("--allow-delete" in str(report["rejections"])), report
+        return found
+
+    assert not deletes(posts=posts.format("trash,"))
+    assert not deletes(posts=posts.format("draft,") + second)
+    assert not deletes(users=users.format("t"))
+    assert deletes("--allow-delete", posts=posts.format("trash,"))
+    assert deletes(posts=posts.format("trash,") + second)
+    assert deletes(posts=posts.format("published,2021-06-01"))
+    assert deletes(posts=posts.format("draft,") + second + third)
+    assert deletes(users=users.format("t") + joined)
+
+
 def test_a_reused_handle_means_its_owner_in_the_same_export(start_cluster):
     directory, header = start_cluster(brokers=1).directory, "id,username,is_private\n"
     load(directory, "--no-wait", users=header + "1,sam,f\n")
@@ -139,3 +180,14 @@ def test_a_later_export_accepts_a_pending_follow(start_cluster):
         load(cluster.directory, users="id,is_private\n1,t\n2,f\n", posts=POST, follows=follows)
         machine.verify()
         assert len(machine.gateway.get("/v1/users/1/posts?as=2")["posts"]) == (status == "accepted")
+
+
+@pytest.mark.long
+def test_a_status_code_is_a_request_until_the_follower_was_accepted(start_cluster):
+    cluster = start_cluster(brokers=1, platform=True)
+    machine = Machine(cluster.directory, cluster.ports.gateway, cluster.bootstrap, "")
+    for code, visible in ((0, 0), (0, 0), (1, 1), (2, 0), (2, 0), (1, 0)):
+        follows = f"user_id,target_id,created_at,status\n2,1,2021-03-05,{code}\n1,2,2021-03-05,1\n"
+        load(cluster.directory, "--public", "status=1", users="id,is_private\n1,t\n2,f\n", posts=POST, follows=follows)
+        machine.verify()
+        assert len(machine.gateway.get("/v1/users/1/posts?as=2")["posts"]) == visible

@@ -160,7 +160,7 @@ public final class HistoryImport {
     // A user's events stay in their order. So all that hides comes first, and a lock ends last.
     addStep(writing: ledger.privateUsers.nextLocks)
     if try ledger.knows("imported") {
-      let withdrawal = try Withdrawal(ledger, options)
+      let withdrawal = try Withdrawal(files, ledger, options)
       for file in files where file.hasMarks {
         addStep(reading: file, namesMistakes: false) { row, line, output in
           guard let event = try withdrawal.undo(row, line: line, in: file), try !undone.add(event) else { return }

@@ -239,6 +239,14 @@ final class ImportFile {
     }
   }
 
+  /// Unix milliseconds. Nil unless the row has a time in a column such as `deleted_at`.
+  func deletionTime(of row: Row) -> Int64? {
+    guard let mark = row.mark, mark.weight == .deleted, Mark.isTime(mark.value) else { return nil }
+    // A reader learns the order of day and month from what it reads.
+    var reader = times
+    return try? reader.milliseconds(mark.value)
+  }
+
   func requirePast(_ time: Int64) throws(Mistake) {
     if time > columns.options.now + 5 * 60_000 { throw Mistake("created_at: is in the future. Is --time-zone right?") }
   }

@@ -253,7 +253,8 @@ func whatWasNotPublicStaysOut(_ column: String, _ hidden: String, _ shown: Strin
   let follows = try bench.run("user_id,follower_id\n7,8\n9,8", as: "followers.csv")
   #expect(follows.map(\.user) == [8, 8] && Set(follows.map(\.other)) == [7, 9])
   #expect(try bench.run("follower,followee\nada,zed", as: "user_to_user_follows.csv").map(\.action) == [.follow(7001)])
-  #expect(try bench.run("user_id,target_id\n8,zed", as: "blocks.csv").map(\.other) == [UserID("zed")])
+  #expect(try bench.run("user_id,target_id\n8,zed\n", as: "blocks.csv").isEmpty)
+  #expect(bench.plan.questions.first?.text.contains("is a handle") == true)
   // This row waits for its post.
   let files = [("likes.csv", "author,post_id\nzed,3"), ("posts.csv", "id,user_id,text,created_at\n3,8,c,2021-04-03")]
   #expect(try bench.run(files.map { ($0, Array($1.utf8)) }).map(\.user) == [7001, 8])

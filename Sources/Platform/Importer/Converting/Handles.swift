@@ -40,6 +40,17 @@ final class Handles {
     }
   }
 
+  /// Whether a supposed id is another user's handle, and the id in no user's row. Call it after all users were added.
+  func isOnlyHandle(_ id: UserID) throws -> Bool {
+    guard let user = try owner(of: id.description)?.user, user != id.description else { return false }
+    let sql: StaticString = """
+      SELECT 1 FROM newly_described WHERE user = ?1
+      UNION ALL SELECT 1 FROM profile_content WHERE row > ?1 || char(9) AND row < ?1 || char(10)
+      UNION ALL SELECT 1 FROM user WHERE id = ?1
+      """
+    return try !file.has(sql, id.description)
+  }
+
   /// The fields that may be handles.
   static func candidates(in row: Row) -> [(column: Column, name: String, mayBeID: Bool)] {
     guard row.type != .profile else { return [] }

@@ -10,13 +10,21 @@ final class Withdrawal {
   private let age: ExportAge
   private var hasCollected = false
 
-  init(_ ledger: Ledger, _ options: ImportOptions) throws {
+  init(_ files: [ImportFile], _ ledger: Ledger, _ options: ImportOptions) throws {
     self.ledger = ledger
     now = options.now
     platform = options.platform
-    age = try ExportAge(ledger, options)
+    age = try ExportAge(files, ledger, options)
     try ledger.file.run("CREATE TEMP TABLE leaving_user(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try ledger.file.run("CREATE TEMP TABLE leaving_post(id TEXT PRIMARY KEY) WITHOUT ROWID")
+    try ledger.file.run("CREATE TEMP TABLE admitted(guest TEXT, owner TEXT, PRIMARY KEY (guest, owner)) WITHOUT ROWID")
+    guard !ledger.privateUsers.isEmpty, files.contains(where: { $0.hasMarks && $0.types.contains(.follow) }) else {
+      return
+    }
+    try PlatformState.forAll(platform.eachAcceptance) { event in
+      guard let guest = event.other else { return }
+      try ledger.file.run("INSERT OR IGNORE INTO admitted VALUES (?, ?)", guest.description, event.user.description)
+    }
   }
 
   /// What the ledger remembers of `--public`.
@@ -63,9 +71,17 @@ final class Withdrawal {
       file.sparedLines.insert(line)
       return nil
     }
-    if let owner = draft.followed, mark.isPending { try ledger.privateUsers.noteRequest(of: draft.user, to: owner) }
+    if let owner = draft.followed, try isRequest(mark, of: draft.user, to: owner) {
+      try ledger.privateUsers.noteRequest(of: draft.user, to: owner)
+    }
     // With the row's own time, it undoes nothing that the user has done since.
     return try opposite(of: draft, mark).map { event($0, by: draft.user, undoing: id, at: min(now, id.milliseconds)) }
+  }
+
+  /// A code may mean pending or removed. For an accepted follower, it counts as removed.
+  private func isRequest(_ mark: Mark, of guest: UserID, to owner: UserID) throws -> Bool {
+    let sql: StaticString = "SELECT 1 FROM admitted WHERE guest = ? AND owner = ?"
+    return try mark.isPending || mark.isCode && ledger.file.run(sql, guest.description, owner.description) == nil
   }
 
   /// The row's post, if an import with another ledger has stored it.

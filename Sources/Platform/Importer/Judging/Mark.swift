@@ -94,6 +94,11 @@ struct Mark {
   /// Whether it is the mark of a draft or a request, which a later export usually lifts.
   var isPending: Bool { Vocabulary.pending.hasAny(of: Vocabulary.words(in: column.name + " " + value)) }
 
+  /// Whether it is a state such as `2` or `P`, whose meaning only the app knows.
+  var isCode: Bool {
+    weight == .unlisted && [nil, .state].contains(column.place?.column) && (Int16(value) != nil || value.count == 1)
+  }
+
   /// Whether an import without `--public` would take the value for public, and ask nothing.
   func isUsuallyPublic(in type: EventType) -> Bool {
     guard column.isWellKnown, Self.weight(of: value, in: column, type) == nil else { return false }
