@@ -3,6 +3,7 @@
 import contextlib
 import itertools
 import json
+import shutil
 import subprocess
 import time
 
@@ -97,6 +98,20 @@ def test_reads_fail_until_a_corrupt_partition_of_the_timeline_is_rebuilt(broker,
     consumer.start()
     until(lambda: texts(gateway) is not None, 60, "the partition is rebuilt")
     assert texts(gateway) == []
+
+
+def test_a_search_waits_for_the_timeline_if_the_views_of_a_young_log_are_lost(broker, stack):
+    timeline, index = (own(stack, Consumer(name, broker, broker.directory)) for name in ("timeline", "search-index"))
+    gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
+    block_an_author(gateway)
+    until(lambda: texts(gateway, "search?q=rain&as=3") == ["rain"], 60, "the post is indexed")
+    for process in (gateway, timeline, index):
+        process.end()
+    shutil.rmtree(broker.directory / "platform")
+    gateway.start()
+    index.start()
+    until(lambda: texts(gateway, "search?q=rain&as=1") != [], 60, "the search index has started")
+    assert texts(gateway, "search?q=rain&as=1") is None
 
 
 def test_a_search_of_a_restored_log_waits_for_the_timeline(broker, stack):

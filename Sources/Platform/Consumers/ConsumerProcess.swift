@@ -70,6 +70,7 @@ public struct ConsumerProcess: Sendable {
       let generations = GenerationConsumers(self, database, counts, name: name, mark, training, say: say)
       return try await generations.run(until: isStopped)
     }
+    try await requireTimelineIfViewsAreLost()
     await DeferredRebuild(sink, in: directory).beginIfOrdered(on: bootstrapServers, say: say)
     let membership = Membership(
       group: sink.fileGroup, instanceID: PlatformIdentity.instanceID(of: sink, instance),
@@ -77,6 +78,19 @@ public struct ConsumerProcess: Sendable {
     repeat {
       try await platform.requireAlone(in: [sink], instance: instance, on: bootstrapServers, say: say, until: isStopped)
     } while try await consume(as: membership, mark, training, say: say, until: isStopped) == .lostPlace
+  }
+
+  /// Committed offsets without any file show that the views are lost, and with them blocks that were in effect.
+  private func requireTimelineIfViewsAreLost() async throws(ConsumerError) {
+    let requirement = TimelineRequirement(in: directory)
+    guard !requirement.isSet, (try? SinkDirectory(directory, sink).generations().isEmpty) != false,
+      let admin = try? await Admin.connect(to: bootstrapServers)
+    else { return }
+    for name in Set([sink.fileGroup, Sink.timeline.fileGroup]) {
+      let group = try? await admin.group(name, timeout: .seconds(2))
+      guard group?.positions.contains(where: { $0.committed > 0 }) == true else { return }
+    }
+    do throws(DatabaseError) { try requirement.set() } catch { throw .results(.database(error)) }
   }
 
   enum End { case stopped, lostPlace }

@@ -5,7 +5,7 @@ import Sinks
 /// A marker file that makes reads fail while the timeline lacks a partition, and with it that partition's blocks.
 ///
 /// A new platform has no marker, so it serves while its consumers start. The marker is created when a gateway has seen
-/// the complete timeline, or when a consumer replays old records, as after a restore.
+/// the complete timeline, or when a consumer replays old or committed records, as after a restore.
 package struct TimelineRequirement: Sendable {
   private let path: String
 
@@ -14,9 +14,9 @@ package struct TimelineRequirement: Sendable {
 
   package init(in directory: String) { path = "\(directory)/timeline-required" }
 
-  var isSet: Bool { access(path, F_OK) == 0 || errno != ENOENT }
+  package var isSet: Bool { access(path, F_OK) == 0 || errno != ENOENT }
 
-  func set() throws(DatabaseError) {
+  package func set() throws(DatabaseError) {
     guard !isSet else { return }
     let descriptor = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0o600)
     guard descriptor >= 0, close(descriptor) == 0, SinkDirectory.syncName(of: path) else {

@@ -122,3 +122,16 @@ extension Outbox {
     #expect(horizon.time(reachedBy: results, now: 300 + ResultHorizon.longestLag) == nil)
   }
 }
+
+@Test func resultsAheadOfARestoredLogStaySuspectWhenItGrowsPastThem() {
+  let partition = PartitionName(.userActions, 0)
+  var horizon = ResultHorizon(partitions: 1)
+  func isStuck(at next: Int64) -> Bool {
+    horizon.isStuckAhead([[partition: SocialReader.Progress(next: next, time: 1, asides: 0, partitions: 1)]], now: 0)
+  }
+  #expect(!isStuck(at: 100))
+  horizon.learn(ends: [partition: 10], askedAt: 1)
+  horizon.learn(ends: [partition: 200], askedAt: 2)
+  #expect(isStuck(at: 100))
+  #expect(!isStuck(at: 200))
+}

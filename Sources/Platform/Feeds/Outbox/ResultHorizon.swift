@@ -20,6 +20,9 @@ package struct ResultHorizon {
   private var answers: [(askedAt: Int64, ends: [PartitionName: Int64])] = []
   /// Offsets without records, before which results stand still.
   private var blanks: [PartitionName: [Range<Int64>]] = [:]
+  /// The first results that were seen, and the first answer that was requested after them.
+  private var initial: (results: [Progress], readAt: Int64)?
+  private var initialEnds: [PartitionName: Int64]?
 
   package init(partitions: Int) { self.partitions = partitions }
 
@@ -28,6 +31,7 @@ package struct ResultHorizon {
     guard ends.count == partitions else { return }
     answers.removeAll { askedAt - $0.askedAt > Self.longestLag }
     answers.append((askedAt, ends))
+    if let initial, initialEnds == nil, askedAt > initial.readAt { initialEnds = ends }
   }
 
   package mutating func learn(blank: Range<Int64>, of partition: PartitionName) {
@@ -41,11 +45,15 @@ package struct ResultHorizon {
     return reached.flatMap { now - $0.askedAt <= Self.longestLag ? $0.askedAt : nil }
   }
 
-  /// Whether results are beyond the log's end, and have not moved since `initial`. So it is after a restore of the log,
-  /// until their consumer notices.
-  package func isStuckAhead(_ results: Progress, since initial: Progress) -> Bool {
-    let ends: [PartitionName: Int64] = answers.last?.ends ?? [:]
-    return results.contains { $0.value.next > ends[$0.key, default: .max] && $0.value == initial[$0.key] }
+  /// Whether results were beyond the log's end when they were first seen, and have not moved since. So it is after a
+  /// restore of the log, until their consumer notices. The log may grow past them meanwhile.
+  package mutating func isStuckAhead(_ results: [Progress], now: Int64) -> Bool {
+    let first = initial ?? (results, now)
+    initial = first
+    let ends: [PartitionName: Int64] = initialEnds ?? answers.last?.ends ?? [:]
+    return zip(results, first.results).contains { current, earlier in
+      current.contains { $0.value.next > ends[$0.key, default: .max] && $0.value == earlier[$0.key] }
+    }
   }
 
   private func has(_ progress: Progress, passed ends: [PartitionName: Int64]) -> Bool {

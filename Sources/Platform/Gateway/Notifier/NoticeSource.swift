@@ -10,7 +10,6 @@ final class NoticeSource: Sendable {
   private let reader: SocialReader
   private let counts: PartitionCounts
   private let known: Mutex<ResultHorizon>
-  private let firstProgress = Mutex<[ResultHorizon.Progress]>([])
 
   init(_ reader: SocialReader, _ counts: PartitionCounts) {
     self.reader = reader
@@ -38,13 +37,8 @@ final class NoticeSource: Sendable {
   func horizon() throws(DatabaseError) -> Int64? {
     var progress: [ResultHorizon.Progress] = []
     for sink in ResultHorizon.sinks { progress.append(try reader.progress(of: sink)) }
-    let initial: [ResultHorizon.Progress] = firstProgress.withLock { first in
-      if first.isEmpty { first = progress }
-      return first
-    }
-    let log: ResultHorizon = known.withLock { $0 }
-    if zip(progress, initial).contains(where: { log.isStuckAhead($0, since: $1) }) { return nil }
-    return log.time(reachedBy: progress, now: MonotonicClock.nanoseconds / 1_000_000)
+    let now: Int64 = MonotonicClock.nanoseconds / 1_000_000
+    return known.withLock { $0.isStuckAhead(progress, now: now) ? nil : $0.time(reachedBy: progress, now: now) }
   }
 
   /// The notifications of each event. Nil if the results have gone back meanwhile, as in a rebuild or a failover. Blocks.

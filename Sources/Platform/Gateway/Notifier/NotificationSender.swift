@@ -65,6 +65,8 @@ final class NotificationSender {
 
   private func sendAsMember() throws {
     forgetPartitions()
+    // Lets the source see the results before a restored log grows past them.
+    _ = try? source.horizon()
     let member = try group.join(since: since)
     let watch = Task.detached { [source, group] in await source.watchLog(on: group.bootstrapServers) }
     defer {
