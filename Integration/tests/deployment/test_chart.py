@@ -354,3 +354,29 @@ def test_a_forgotten_secret_brings_no_old_passwords_back(tmp_path: pathlib.Path)
     variables = {one["name"]: one["value"] for one in job["env"]} | {"SETTINGS": str(tmp_path), "PATH": os.defpath}
     ended = subprocess.run(["bash", CHART / "files/prepare-change"], env=variables, capture_output=True, check=False)
     assert ended.returncode and b"existingSecret=own is missing" in ended.stderr, ended.stderr
+
+
+@pytest.mark.parametrize(
+    ("version", "response", "words"),
+    [
+        ("0.6.0", "HTTP/1.1 401 Unauthorized", "may still run"),
+        ("0.6.0", "timed out", "may still run"),
+        ("0.5.0", "Connection refused", "image.tag"),
+        ("0.6.0", "Connection refused", ""),
+    ],
+)
+def test_no_rolling_update_mixes_in_a_platform_of_0_5(
+    tmp_path: pathlib.Path, version: str, response: str, words: str
+) -> None:
+    objects = render("platform.enabled=true,platform.database.secretName=database")
+    for name, text in objects["ConfigMap", "kafka"]["data"].items():
+        (tmp_path / name).write_text(text)
+    (tmp_path / "brokers").replace(tmp_path / "replicas")
+    for name, text in (("streamsocial", f"streamsocial {version}"), ("timeout", response)):
+        (tmp_path / name).write_text(f"#!/bin/sh\necho '{text}'\n")
+        (tmp_path / name).chmod(0o755)
+    [job] = pods(objects)["Job", "kafka-prepare"]["spec"]["containers"]
+    variables = {one["name"]: one["value"] for one in job["env"]}
+    variables |= {"SETTINGS": str(tmp_path), "PATH": f"{tmp_path}:{os.defpath}"}
+    ended = subprocess.run(["bash", CHART / "files/prepare-change"], env=variables, capture_output=True, check=False)
+    assert bool(ended.returncode) == bool(words) and words in ended.stderr.decode(), ended.stderr

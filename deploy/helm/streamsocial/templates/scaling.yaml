@@ -41,6 +41,8 @@ spec:
             - {name: SETTING_NAMES, value: {{ .Values.brokers.settings | default dict | keys | sortAlpha | join " " | quote }}}
             - {name: CHECK_RETENTION, value: {{ .Files.Get "files/check-retention" | quote }}}
             - {name: EXISTING_SECRET, value: {{ .Values.existingSecret | default "" | quote }}}
+            - name: PLATFORM_UPDATE
+              value: {{ if not .Values.platform.enabled }}none{{ else if include "streamsocial.upgradesOldChart" . }}at-once{{ else }}rolling{{ end }}
             - {name: SPREAD_VOTERS, value: {{ and .Values.racks.enabled .Values.racks.spreadVoters | default false | quote }}}
             - {name: NEW_PASSWORD_CHECKSUM, value: "{{ with $newPassword }}{{ sha256sum . }}{{ end }}"}
             - {name: POD_CHECKSUM, value: {{ include "streamsocial.brokerPod" . | sha256sum | quote }}}
