@@ -103,10 +103,12 @@ def test_the_rows_of_a_copied_export_show_its_age(start_cluster):
         assert found != ("--allow-delete" in str(report["rejections"])), report
         return found
 
-    assert not deletes(posts=posts.format("trash,"))
+    old_copy = posts.format("trash,") + "9,1,hello,2021-01-05,published,\n"
+    assert not deletes(posts=old_copy)
     assert not deletes(posts=posts.format("draft,") + second)
     assert not deletes(users=users.format("t"))
-    assert deletes("--allow-delete", posts=posts.format("trash,"))
+    assert deletes("--allow-delete", posts=old_copy)
+    assert deletes(posts=posts.format("trash,"))
     assert deletes(posts=posts.format("trash,") + second)
     assert deletes(posts=posts.format("published,2021-06-01"))
     assert deletes(posts=posts.format("draft,") + second + third)

@@ -135,6 +135,6 @@ final class LaterEdits {
       """
     guard let missing = try file.run(sql), !missing.isEmpty else { return nil }
     return "Imported posts and comments that these files do not have: \(missing). They stay. "
-      + "To delete them, import their rows with a column “deleted”, and add --allow-delete"
+      + "To delete them, import their rows with a column “deleted”"
   }
 }

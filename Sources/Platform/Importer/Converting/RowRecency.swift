@@ -29,7 +29,8 @@ enum RowRecency {
         if row.mark == nil { newestPublic = max(newestPublic, time) }
       }
     }
-    guard let imported = try tables.compactMap({ try $0.newestTime(in: ledger.file) }).max() else {
+    // Without a public row, it is a list of deletions and not an export.
+    guard newestPublic > 0, let imported = try tables.compactMap({ try $0.newestTime(in: ledger.file) }).max() else {
       self = .unknown
       return
     }
