@@ -21,11 +21,14 @@ package protocol SeededSimulation: Sendable {
   static var encounters: [Encounter] { get }
   /// A long run must reach the counters whose names begin like this.
   static var ownCounters: String { get }
+  /// The counters that no history can reach, each with the reason.
+  static var excludedCounters: [String: String] { get }
 }
 
 extension SeededSimulation {
   package static var encounters: [Encounter] { [] }
   package static var ownCounters: String { "" }
+  package static var excludedCounters: [String: String] { [:] }
 }
 
 /// The result of one history.

@@ -29,6 +29,10 @@ package struct WorldSimulation: WorldPreset {
   package var narrates = false
 
   package static let encounters = Encounter.all
+  package static let excludedCounters: [String: String] = [
+    "power.hungDisks": "only --power stages this fault",
+    "power.copiedDirectories": "only --power stages this fault",
+  ]
 
   package init(seed: UInt64) {
     self.seed = seed
