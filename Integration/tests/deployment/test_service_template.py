@@ -56,6 +56,11 @@ def test_a_service_waits_for_the_disk_of_any_log_directory(tmp_path: pathlib.Pat
     assert waits()
     (disk / "kafka").mkdir()
     (disk / "kafka/meta.properties").touch()
+    assert waits(), "the mount point may have the copy from before the data moved to the disk"
+    variables["DISK"] = str(disk)
+    settings.write_text("log.dirs=${env:DISK}/kafka\n")
+    assert waits()
+    (tmp_path / "mount").unlink()
     assert waits() == is_in_fstab
 
 
