@@ -8,12 +8,15 @@ import pathlib
 import re
 import shutil
 import subprocess
+from typing import Any
 
 import pytest
 import yaml
 
 from support.commands import ok, run
 from support.paths import PROGRAM, ROOT
+
+Objects = dict[tuple[str, str], Any]
 
 CHART = ROOT / "deploy/helm/streamsocial"
 HELM = shutil.which("helm") or shutil.which("helm", path=ROOT / ".build/helm/bin")
@@ -109,6 +112,7 @@ def test_brokers_sync_unless_the_owner_has_chosen_otherwise():
 
     assert flush_lines() == flush_lines("brokers.sync=null") == ["log.flush.interval.messages=1"]
     assert flush_lines("brokers.sync=false") == []
+    assert "log.flush.interval.messages=1" in flush_lines(r"brokers.settings.log\.flush\.interval\.message=1")
     assert flush_lines(r"brokers.settings.log\.flush\.interval\.ms=500") == ["log.flush.interval.ms=500"]
 
 
@@ -303,6 +307,12 @@ def test_the_job_understands_ciliums_errors_for_a_service_without_pods(tmp_path,
         ({"log.retention.hours": "${env:HOURS}"}, {}, True),
         ({"log.cleanup.policy": "compact"}, {}, True),
         ({"offsets.retention.minutes": 20_000}, {}, True),
+        ({"log.cleaner.min.compaction.lag.ms": 1000}, {}, True),
+        ({"log.retention.ms": -1, "log.retention.hours": 72}, {"log.retention.hours": 72}, True),
+        ({"log.retention.minutes": 61, "log.retention.hours": 1}, {"log.retention.hours": 1}, True),
+        ({"log.retention.minutes": 60, "log.retention.hours": 1}, {"log.retention.hours": 1}, False),
+        ({"log.retention.ms": -1, "log.retention.hours": 200}, {"log.retention.ms": -1}, False),
+        ({"log.retention.ms": -1}, {"log.retention.hours": 72}, False),
         ({"log.retention.hours": 168}, {}, False),
         ({"log.retention.hours": "30d"}, {}, False),
         ({"log.retention.hours": -1}, {"log.retention.ms": 1000}, False),
@@ -311,49 +321,36 @@ def test_the_job_understands_ciliums_errors_for_a_service_without_pods(tmp_path,
 def test_a_dropped_setting_deletes_no_data(
     tmp_path: pathlib.Path, before: dict[str, object], after: dict[str, object], is_refused: bool
 ) -> None:
-    for name, text in render(in_json={"brokers.settings": before})["ConfigMap", "kafka"]["data"].items():
-        (tmp_path / name).write_text(text)
-    for name in ("streamsocial", "timeout"):
-        (tmp_path / name).write_text("#!/bin/sh\necho 'HTTP/1.0 200 OK'\n")
-        (tmp_path / name).chmod(0o755)
-    [job] = pods(render(in_json={"brokers.settings": after}))["Job", "kafka-prepare"]["spec"]["containers"]
-    variables = {one["name"]: one["value"] for one in job["env"]}
-    variables |= {"SETTINGS": str(tmp_path), "PATH": f"{tmp_path}:{os.defpath}"}
-    ended = subprocess.run(["bash", CHART / "files/prepare-change"], env=variables, capture_output=True, check=False)
-    assert bool(ended.returncode) == (b"would delete data" in ended.stderr) == is_refused, ended.stderr
-    assert bool(reinstall(tmp_path, {"brokers.settings": before}, {"brokers.settings": after})) == is_refused
+    for refusal in refusals(tmp_path, {"brokers.settings": before}, {"brokers.settings": after}):
+        assert bool(refusal) == ("would delete data" in refusal) == is_refused, refusal
 
 
-def reinstall(folder: pathlib.Path, *all_values: dict[str, object]) -> str:
-    """Starts a pod on one volume with each of the values. Returns why the last one refuses, also after a restart."""
-    (folder / "streamsocial-broker").symlink_to(str(shutil.which("echo")))
-    (folder / "data").mkdir()
-    (folder / "data/meta.properties").touch()
-    for values in all_values:
-        objects = render(in_json=values)
-        for name, text in objects["ConfigMap", "kafka"]["data"].items():
-            (folder / name).write_text(text)
-        [container] = pods(objects)["StatefulSet", "kafka"]["spec"]["containers"]
-        variables = {one["name"]: one.get("value", "kafka-0") for one in container["env"]}
-        variables |= {"VOLUME": str(folder), "PATH": f"{folder}:{os.defpath}"}
-        for _ in range(2):
-            ended = subprocess.run(["bash", folder / "start-node"], env=variables, capture_output=True, check=False)
-    assert bool(ended.stdout) != bool(ended.stderr), ended
-    return ended.stderr.decode()
+@pytest.mark.parametrize("is_forgotten", [True, False])
+@pytest.mark.parametrize(
+    ("name", "on", "off"),
+    [
+        ("logins.enabled", True, False),
+        ("tls.secretName", "certificate", ""),
+        ("existingSecret", "own", "kafka"),
+        (r"brokers.settings.listener\.name\.external\.ssl\.client\.auth", "required", "none"),
+    ],
+)
+def test_a_forgotten_value_exposes_no_data(
+    tmp_path: pathlib.Path, name: str, on: object, off: object, is_forgotten: bool
+) -> None:
+    for refusal in refusals(tmp_path, {name: on}, {} if is_forgotten else {name: off}):
+        assert bool(refusal) == ("is missing" in refusal) == is_forgotten, refusal
 
 
-@pytest.mark.parametrize("after", [{}, {"logins.enabled": False}, {"logins.enabled": True}])
-def test_forgotten_values_do_not_turn_authentication_off(tmp_path: pathlib.Path, after: dict[str, object]) -> None:
-    assert bool(reinstall(tmp_path, {"logins.enabled": True}, after)) == (not after)
+def test_an_upgrade_from_0_5_keeps_authentication(tmp_path: pathlib.Path) -> None:
+    mount(tmp_path, render("logins.enabled=true"))
+    (tmp_path / "guarded-values").unlink()
+    assert "logins.enabled=true is missing" in job_refusal(tmp_path, render())
 
 
-def test_a_forgotten_secret_brings_no_old_passwords_back(tmp_path: pathlib.Path) -> None:
-    for name, text in render("existingSecret=own")["ConfigMap", "kafka"]["data"].items():
-        (tmp_path / name).write_text(text)
-    [job] = pods(render())["Job", "kafka-prepare"]["spec"]["containers"]
-    variables = {one["name"]: one["value"] for one in job["env"]} | {"SETTINGS": str(tmp_path), "PATH": os.defpath}
-    ended = subprocess.run(["bash", CHART / "files/prepare-change"], env=variables, capture_output=True, check=False)
-    assert ended.returncode and b"existingSecret=own is missing" in ended.stderr, ended.stderr
+def test_an_old_pod_restarts_with_the_new_settings(tmp_path: pathlib.Path) -> None:
+    mount(tmp_path, render(in_json={"brokers.settings": {"log.retention.ms": -1}}))
+    assert not pod_refusal(tmp_path, render())
 
 
 @pytest.mark.parametrize(
@@ -380,3 +377,44 @@ def test_no_rolling_update_mixes_in_a_platform_of_0_5(
     variables |= {"SETTINGS": str(tmp_path), "PATH": f"{tmp_path}:{os.defpath}"}
     ended = subprocess.run(["bash", CHART / "files/prepare-change"], env=variables, capture_output=True, check=False)
     assert bool(ended.returncode) == bool(words) and words in ended.stderr.decode(), ended.stderr
+
+
+def mount(folder: pathlib.Path, objects: Objects) -> None:
+    """Fills the folder with the ConfigMap, a used volume, and programs that act as if all brokers were stopped."""
+    (folder / "data").mkdir(exist_ok=True)
+    (folder / "data/meta.properties").touch()
+    for name, text in objects["ConfigMap", "kafka"]["data"].items():
+        (folder / name).write_text(text)
+    programs = {"streamsocial-broker": "", "streamsocial": "false", "timeout": "echo Connection refused"}
+    for name, text in programs.items():
+        (folder / name).write_text(f"#!/bin/sh\n{text}\n")
+        (folder / name).chmod(0o755)
+
+
+def script_refusal(folder: pathlib.Path, script: pathlib.Path, pod: dict[str, Any]) -> str:
+    variables = {one["name"]: one.get("value", "kafka-0") for one in pod["spec"]["containers"][0]["env"]}
+    variables |= {"SETTINGS": str(folder), "VOLUME": str(folder), "PATH": f"{folder}:{os.defpath}"}
+    ended = subprocess.run(["bash", script], env=variables, capture_output=True, text=True, check=False)
+    assert bool(ended.returncode) == bool(ended.stderr), ended
+    return ended.stderr
+
+
+def job_refusal(folder: pathlib.Path, objects: Objects) -> str:
+    return script_refusal(folder, CHART / "files/prepare-change", pods(objects)["Job", "kafka-prepare"])
+
+
+def pod_refusal(folder: pathlib.Path, objects: Objects) -> str:
+    pod = pods(objects)["StatefulSet", "kafka"]
+    first, restarted = (script_refusal(folder, folder / "start-node", pod) for _ in range(2))
+    assert first == restarted
+    return first
+
+
+def refusals(folder: pathlib.Path, before: dict[str, object], after: dict[str, object]) -> tuple[str, str]:
+    """Why an upgrade is refused, and why a reinstallation is. Empty if it passes."""
+    old, new = render(in_json=before), render(in_json=after)
+    mount(folder, old)
+    assert not pod_refusal(folder, old)
+    upgrade = job_refusal(folder, new)
+    mount(folder, new)
+    return upgrade, pod_refusal(folder, new)

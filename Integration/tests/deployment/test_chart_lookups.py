@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 from support.commands import ok
-from test_chart import CHART, HELM, pods
+from test_chart import CHART, HELM, mount, pod_refusal, pods
 from test_chart import pytestmark as pytestmark
 
 CORE = "/api/v1/namespaces/social"
@@ -115,6 +115,24 @@ def test_an_upgrade_from_0_5_keeps_the_secret_and_stops_all_old_consumers(api):
     del secret["metadata"]["annotations"]
     with pytest.raises(AssertionError, match="annotate secret kafka"):
         render(api)
+
+
+def test_an_upgrade_keeps_the_secret_that_the_brokers_use(api):
+    brokers = render(api, "--set=existingSecret=own")["StatefulSet", "kafka"]
+    api.objects["/apis/apps/v1/namespaces/social/statefulsets/kafka"] = brokers
+    with pytest.raises(AssertionError, match="existingSecret=own is missing"):
+        render(api)
+    render(api, "--set=existingSecret=kafka")
+
+
+def test_an_installation_on_volumes_of_0_5_needs_explicit_values(api, tmp_path):
+    api.objects[f"{CORE}/configmaps"] = {"apiVersion": "v1", "kind": "ConfigMapList", "items": []}
+    logins, retention = "--set=logins.enabled=false", r"--set=brokers.settings.log\.retention\.hours=168"
+    assert "first-revision" not in render(api)["ConfigMap", "kafka"]["data"]
+    for options in ([logins], [retention], [logins, retention]):
+        objects = render(api, "--is-upgrade=false", *options)
+        mount(tmp_path, objects)
+        assert bool(pod_refusal(tmp_path, objects)) == (len(options) == 1)
 
 
 def test_an_upgrade_replaces_pods_that_cannot_start_if_no_broker_is_ready(api, tmp_path):

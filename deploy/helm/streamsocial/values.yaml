@@ -65,8 +65,10 @@ racks:
   spreadVoters: true
 
 tls:
-  # A secret with tls.crt and tls.key, for *.NAMESPACE.svc.cluster.local. Empty: no encryption.
-  secretName: ""
+  # A secret with tls.crt and tls.key, for *.NAMESPACE.svc.cluster.local. Without it, there is no encryption.
+  # Once it was set, only an explicit `secretName: ""` turns TLS off.
+  # secretName: kafka-certificate
+
   # The entry of that secret with the authority. Empty: the authorities of the system.
   authorityKey: ca.crt
 

@@ -69,8 +69,6 @@ spec:
         - {name: DOMAIN, value: {{ include "streamsocial.domain" . | quote }}}
         - {name: CONTROLLERS, value: {{ quote .Values.brokers.controllers }}}
         - {name: JOIN_DELAY_SECONDS, value: {{ quote $joinDelay }}}
-        - {name: SETTING_NAMES, value: {{ .Values.brokers.settings | default dict | keys | sortAlpha | join " " | quote }}}
-        - {name: LOGINS, value: {{ toJson (.Values.logins).enabled | quote }}}
         - {name: VOLUME, value: /var/lib/streamsocial}
         {{- if .Values.racks.enabled }}
         - {name: RACK_FILE, value: /tmp/rack}

@@ -35,7 +35,7 @@ streamsocial.metrics.listener=0.0.0.0:9404
 {{- /* After `helm upgrade --reuse-values`, the value may be missing. */}}
 {{- $syncs := ne (toString .Values.brokers.sync) "false" }}
 {{- range $name, $_ := .Values.brokers.settings }}
-{{- if hasPrefix "log.flush.interval." $name }}{{ $syncs = false }}{{ end }}
+{{- if has $name (list "log.flush.interval.messages" "log.flush.interval.ms") }}{{ $syncs = false }}{{ end }}
 {{- end }}
 {{- if $syncs }}
 log.flush.interval.messages=1
@@ -66,5 +66,23 @@ listener.name.{{ . }}.scram-sha-512.sasl.jaas.config={{ $module }} \
 {{- $text := kindIs "string" $value | ternary (toString $value) (toJson $value) }}
 {{- if eq $name "super.users" }}{{ $text = print "User:admin;User:node;" $text }}{{ end }}
 {{ $name }}={{ $text | replace "\\" "\\\\" | replace "\n" "\\n" }}
+{{- end }}
+{{- end }}
+
+{{/* What files/check-values compares. A value that was not given has no line. */}}
+{{- define "streamsocial.guardedValues" -}}
+name={{ include "streamsocial.name" . }}
+{{- $names := `(?m)^[\w.-]*(retention|log\.clean|ssl\.client\.auth|protocol\.map)[\w.]*=.*` }}
+{{- range regexFindAll $names (include "streamsocial.serverProperties" .) -1 }}
+{{ . }}
+{{- end }}
+{{- if kindIs "bool" .Values.logins.enabled }}
+logins.enabled={{ .Values.logins.enabled }}
+{{- end }}
+{{- if kindIs "string" .Values.tls.secretName }}
+tls.secretName={{ .Values.tls.secretName }}
+{{- end }}
+{{- with .Values.existingSecret }}
+existingSecret={{ . }}
 {{- end }}
 {{- end }}

@@ -48,8 +48,16 @@
   {{- if and $storage (ne $storage (include "streamsocial.storage" $)) }}
     {{- fail (printf "the StatefulSet makes volumes of %s, and Kubernetes cannot change that. Enlarge each claim data-%s-N, run `kubectl -n %s delete statefulset %s --cascade=orphan`, and upgrade again. See \"Expand volumes\" in docs/guides/kubernetes.md" $storage $name $.Release.Namespace $name) }}
   {{- end }}
+  {{- range .spec.template.spec.volumes }}
+    {{- if and (eq .name "secrets") (not $.Values.existingSecret) }}
+      {{- $secret := (first .projected.sources).secret.name }}
+      {{- if ne $secret $name }}
+        {{- fail (printf "existingSecret=%s is missing, so revoked passwords could return. Pass your values again, or use --reuse-values. If you mean it, set existingSecret=%s" $secret $name) }}
+      {{- end }}
+    {{- end }}
+  {{- end }}
   {{- $protocol := get $running "streamsocial/protocol" }}
   {{- if and $protocol .spec.replicas (ne $protocol (include "streamsocial.protocol" $)) }}
-    {{- fail (printf "the brokers speak %s with each other, and cannot change that one by one. If all clients may wait, stop them first: kubectl -n %s scale statefulset %s --replicas 0" $protocol $.Release.Namespace $name) }}
+    {{- fail (printf "the brokers speak %s with each other, and cannot change that one by one. Check that you have passed your values. If all clients may wait, stop them first: kubectl -n %s scale statefulset %s --replicas 0" $protocol $.Release.Namespace $name) }}
   {{- end }}
 {{- end }}
