@@ -551,7 +551,7 @@ let testParts: [[Target]] = [
   part(
     "Tests/Operations",
     [
-      tests("DashboardTests", ["Dashboard", "HTTPTestClient"]),
+      tests("DashboardTests", ["Dashboard", "HTTPTestClient", "Records"]),
       tests("MonitorTests", ["Monitor", "HTTPTestClient"]),
       tests("TakeoverTests", ["Takeover"]),
       tests("CommandLineToolTests", ["CommandLineTool"]),

@@ -1,3 +1,5 @@
+import Records
+
 /// One partition's log, written by a test.
 struct HandMadeLog: Sendable {
   var start: Int64 = 0
@@ -18,7 +20,7 @@ struct HandMadeLog: Sendable {
   }
 }
 
-/// A record batch of format 2, byte by byte, with no checksum.
+/// A record batch of format 2, byte by byte.
 struct HandMadeBatch: Sendable {
   var bytes: [UInt8]
   var lastOffset: Int64
@@ -51,9 +53,6 @@ struct HandMadeBatch: Sendable {
       records = [([0, 0, 0, 0], [0, 0, 0, 0, 0, 0])]
     }
     var batch = HandMadeBytes()
-    batch.put(Int32(0))
-    batch.put(Int8(2))
-    batch.put(Int32(0))
     batch.put(attributes)
     batch.put(Int32(records.count - 1))
     batch.put(offset)
@@ -77,7 +76,11 @@ struct HandMadeBatch: Sendable {
     }
     var head = HandMadeBytes()
     head.put(offset)
-    head.put(Int32(batch.bytes.count))
+    // The length includes the next three fields: the leader epoch, the format and the checksum.
+    head.put(Int32(9 + batch.bytes.count))
+    head.put(Int32(0))
+    head.put(Int8(2))
+    head.put(batch.bytes.withUnsafeBytes { CRC32C.checksum($0) })
     bytes = head.bytes + batch.bytes
     lastOffset = offset + Int64(records.count) - 1
   }
