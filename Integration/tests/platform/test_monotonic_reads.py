@@ -17,28 +17,15 @@ from support.ports import free_port
 from support.processes import Family
 from support.services.postgres import Machine, Postgres, address
 from support.waiting import until
+from tests.platform.single_broker import broker as broker
+from tests.platform.single_broker import own
+from tests.platform.single_broker import stack as stack
 
 pytestmark = pytest.mark.long
 SLOW_GENERATION = """
 CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.4); RETURN NEW; END';
 CREATE TRIGGER slow BEFORE UPDATE OF tail ON streamsocial_timeline_2.cursor EXECUTE FUNCTION slow()
 """
-
-
-@pytest.fixture
-def broker(start_cluster):
-    return start_cluster(brokers=1)
-
-
-@pytest.fixture
-def stack(broker):
-    with contextlib.ExitStack() as stack:
-        yield stack
-
-
-def own(stack, process):
-    stack.callback(process.kill)
-    return process
 
 
 def texts(gateway, path="users/2/posts?as=1"):

@@ -14,25 +14,12 @@ from support.platform.platform_processes import Consumer, Gateway
 from support.ports import free_port
 from support.services.postgres import Postgres, address
 from support.waiting import until
+from tests.platform.single_broker import broker as broker
+from tests.platform.single_broker import own
+from tests.platform.single_broker import stack as stack
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 BLOCK = {"type": "block", "user_id": 1, "target_id": 2}
-
-
-@pytest.fixture
-def broker(start_cluster):
-    return start_cluster(brokers=1)
-
-
-@pytest.fixture
-def stack(broker):
-    with contextlib.ExitStack() as stack:
-        yield stack
-
-
-def own(stack, process):
-    stack.callback(process.kill)
-    return process
 
 
 def read(gateway, path):
