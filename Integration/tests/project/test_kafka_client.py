@@ -29,7 +29,7 @@ def write_package(page, folder):
         file.parent.mkdir(parents=True, exist_ok=True)
         # The folder of the checkout can have any name.
         file.write_text(block.replace("../StreamSocial", str(ROOT)).replace('"StreamSocial"', f'"{ROOT.name}"'))
-    return "-c", "release", "--package-path", folder, "--scratch-path", ROOT / ".build"
+    return "-c", "release", "--package-path", folder, "--scratch-path", RELEASE.parent
 
 
 def test_the_documented_program_builds_and_runs(cluster, tmp_path):

@@ -26,7 +26,7 @@ PATIENCE = 240
 @pytest.fixture(scope="module")
 def program(request):
     """Changes and sends requests with a Swift program, because Python would need an hour."""
-    words = ["swift", "build", "-c", "release", "--product", "hostile-bytes"]
+    words = ["swift", "build", "-c", "release", "--scratch-path", RELEASE.parent, "--product", "hostile-bytes"]
     if not request.config.getoption("--built"):
         subprocess.run(words, cwd=ROOT, check=True, capture_output=True, timeout=900)
     return RELEASE / "hostile-bytes"
