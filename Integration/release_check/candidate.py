@@ -22,11 +22,17 @@ class Candidate:
         self.commit = git("rev-parse", "--verify", "--quiet", "--end-of-options", f"{revision}^{{commit}}")
         self.listings: dict[tuple[str, ...], str] = {}
 
+    def files(self, inputs: tuple[str, ...]) -> list[str]:
+        """The mode, hash and path of each input file."""
+        included = [path for path in inputs if not path.startswith("!")]
+        excluded = tuple(f"{path[1:]}/" for path in inputs if path.startswith("!"))
+        lines = git("ls-tree", "-r", self.commit, "--", *included).splitlines()
+        return [line for line in lines if not (line.partition("\t")[2] + "/").startswith(excluded)]
+
     def fingerprint(self, step: Step) -> str:
         """A hash of the step's command and inputs. Committing the report does not change it."""
         if step.inputs not in self.listings:
-            files = git("ls-tree", "-r", self.commit, "--", *step.inputs).splitlines()
-            self.listings[step.inputs] = "\n".join(file for file in files if not file.endswith(REPORT))
+            self.listings[step.inputs] = "\n".join(self.files((*step.inputs, f"!{REPORT}")))
         return hashlib.sha256(f"{step.command}\n{self.listings[step.inputs]}".encode()).hexdigest()[:16]
 
     def check_out(self) -> None:

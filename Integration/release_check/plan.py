@@ -5,7 +5,14 @@ import enum
 
 PREVIOUS_RELEASE = "62833097"
 
-PROGRAMS = ("Package.swift", "Sources", "streamsocial", "scripts/build", "scripts/commit", "scripts/setup")
+NO_SIMULATOR = (
+    "!Sources/Programs/simulate",
+    "!Sources/Verification/ConsumerSimulator",
+    "!Sources/Verification/Simulator",
+    "!scripts/flaw-seeds.txt",
+)
+BUILD_SCRIPTS = ("streamsocial", "scripts/build", "scripts/commit", "scripts/setup")
+PROGRAMS = ("Package.swift", "Sources", *NO_SIMULATOR, *BUILD_SCRIPTS)
 HARNESS = (*PROGRAMS, "Integration/support")
 PLATFORM_LOAD = (*HARNESS, "Integration/platform_faults")
 PYTEST = (*HARNESS, "Integration/run", "Integration/conftest.py", "Integration/pytest.ini", "Integration/plugins")
@@ -79,6 +86,7 @@ class Step:
 
     name: str
     command: str
+    # Files and folders. A leading "!" excludes one.
     inputs: tuple[str, ...]
     kind: Kind = Kind.EXCLUSIVE
 
@@ -111,16 +119,24 @@ def deployment_steps(containers: str) -> list[Step]:
     ]
 
 
+def area_inputs(area: str) -> tuple[str, ...]:
+    """The project's tests inspect all files. The other areas share only some helpers of the protocol tests."""
+    if area == "project":
+        return EVERYTHING
+    others = (f"!Integration/tests/{other}" for other in TEST_AREAS if other not in (area, "protocol"))
+    return (*EVERYTHING, *NO_SIMULATOR, *others)
+
+
 def pytest_steps() -> list[Step]:
     long_tests = "Integration/run --no-skips --processes 3 -m 'long and not core and not release'"
     setup = "scripts/setup --tests --bucket --quiet"
     sequences = "UP_SEQUENCES=200 Integration/run --no-skips -n 4 test_up_sequences.py"
     return [
         *(
-            on_shipped_build(f"long-{area}", f"{setup} && {long_tests} tests/{area}", *EVERYTHING)
+            on_shipped_build(f"long-{area}", f"{setup} && {long_tests} tests/{area}", *area_inputs(area))
             for area in TEST_AREAS
         ),
-        on_shipped_build("slowest-tests", "scripts/test-slowest", *EVERYTHING),
+        on_shipped_build("slowest-tests", "scripts/test-slowest", *EVERYTHING, *NO_SIMULATOR),
         on_shipped_build("up-sequences", f"{setup} && {sequences}", *PYTEST, "Integration/tests/commands"),
         on_shipped_build("applications", "scripts/test-applications --no-skips", *PYTEST, "Integration/applications"),
         on_shipped_build(

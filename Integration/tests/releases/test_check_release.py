@@ -83,6 +83,8 @@ def test_a_change_repeats_only_the_checks_that_depend_on_it(tree):
         ("Tests/Verification/HostileBytes/Target.swift", {"fuzz"}),
         ("scripts/flaw-seeds.txt", set()),
         ("Sources/Platform/Gateway/Route.swift", {"test-kubernetes"}),
+        ("Sources/Verification/Simulator/World.swift", {"simulate"}),
+        ("Sources/Verification/SimulatorTools/Tool.swift", {"test-kubernetes", "simulate"}),
         ("Sources/Cluster/Log.swift", {"test-kubernetes", "fuzz", "simulate"}),
     ]:
         commit(tree, path)
@@ -132,19 +134,36 @@ def test_seeds_run_beside_the_soak_test_and_an_interrupted_run_continues(tree):
 
 def test_every_declared_input_exists():
     inputs = {path for steps in plan.checks().values() for step in steps for path in step.inputs}
-    assert [path for path in inputs if not (ROOT / path).exists()] == []
+    assert [path for path in inputs if not (ROOT / path.removeprefix("!")).exists()] == []
 
 
-@pytest.mark.parametrize(("program", "inputs"), [("simulate", plan.SIMULATOR), ("hostile-bytes", plan.FUZZER)])
+@pytest.mark.parametrize(
+    ("program", "inputs"),
+    [
+        ("simulate", plan.SIMULATOR),
+        ("hostile-bytes", plan.FUZZER),
+        ("streamsocial", plan.PROGRAMS),
+        ("streamsocial-broker", plan.PROGRAMS),
+        ("streamsocial-platform", plan.PROGRAMS),
+    ],
+)
 def test_the_inputs_include_every_imported_module(program, inputs):
     patterns = ("Tests/*/*/", "Sources/*/*/", "Sources/Cluster/*/*/")
     folders = {folder.name: folder for pattern in patterns for folder in ROOT.glob(pattern)}
     modules = [program]
     for module in modules:
         assert any(folders[module].is_relative_to(ROOT / path) for path in inputs), module
+        assert f"!{folders[module].relative_to(ROOT)}" not in inputs
         code = "\n".join(file.read_text() for file in folders[module].rglob("*.swift"))
         modules.extend(set(re.findall(r"\bimport (\w+)$", code, re.MULTILINE)) & folders.keys() - set(modules))
     assert "Wire" in modules
+
+
+def test_no_area_imports_tests_that_are_not_its_inputs():
+    for area in plan.TEST_AREAS:
+        code = "\n".join(file.read_text() for file in (ROOT / "Integration/tests" / area).glob("*.py"))
+        for other in re.findall(r"(?:from|import) tests\.(\w+)", code):
+            assert f"!Integration/tests/{other}" not in plan.area_inputs(area)
 
 
 def test_the_long_tests_of_every_area_run_in_ci_or_in_the_release_check():
