@@ -44,6 +44,7 @@ def test_a_service_waits_for_the_disk_of_any_log_directory(tmp_path: pathlib.Pat
     for name, text in (("mountpoint", 'test -e "$2/mounted"'), ("sleep", "exit 75")):
         (tmp_path / name).write_text(f"#!/bin/sh\n{text}\n")
         (tmp_path / name).chmod(0o755)
+    (tmp_path / BROKER.name).symlink_to(BROKER)
     variables = {"PATH": f"{tmp_path}:{os.defpath}", "STATE_DIRECTORY": str(tmp_path), "LIBMOUNT_FSTAB": str(fstab)}
 
     def waits() -> bool:
@@ -58,8 +59,18 @@ def test_a_service_waits_for_the_disk_of_any_log_directory(tmp_path: pathlib.Pat
     (disk / "kafka/meta.properties").touch()
     assert waits(), "the mount point may have the copy from before the data moved to the disk"
     variables["DISK"] = str(disk)
-    settings.write_text("log.dirs=${env:DISK}/kafka\n")
-    assert waits()
+    (tmp_path / "paths").write_text(f"disk={disk}\n")
+    for lines in (
+        "log.dirs=${env:DISK}/kafka",
+        f"log.dirs=${{file:{tmp_path}/paths:disk}}/kafka",
+        f"log.dirs=${{directory:{disk}:mounted}}",
+        f"log.dir=\\\n  {disk}/kafka\nssl.key.password=${{env:MISSING}}",
+    ):
+        settings.write_text(f"config.providers=env,file,directory\n{lines}\n")
+        (disk / "mounted").write_text(f"{disk}/kafka\n")
+        assert not waits(), lines
+        (disk / "mounted").unlink()
+        assert waits(), lines
     (tmp_path / "mount").unlink()
     assert waits() == is_in_fstab
 

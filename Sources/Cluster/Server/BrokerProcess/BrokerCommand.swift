@@ -17,6 +17,7 @@ extension BrokerProcess {
                               without any, runs a single node on port 9092 of all addresses
       --metadata-is-complete  does not run the node, but allows it to vote with a new disk even if some
                               controllers cannot be reached (see docs/guides/repair.md)
+      --print-log-dir         does not run the node, but prints its data directory, with placeholders replaced
       --restore, --download   do not run the node, but do as `streamsocial restore` and `streamsocial log download`
       --version               prints the release and its commit
 
@@ -29,6 +30,7 @@ extension BrokerProcess {
   public static func main(_ arguments: [String]) {
     var settings = SettingArguments()
     var isDeclaration = false
+    var printsLogDirectory = false
     var bucketCommand: BucketCommand?
     var rest = arguments.dropFirst()
     while let argument = rest.popFirst() {
@@ -43,6 +45,7 @@ extension BrokerProcess {
         }
         settings.overrides += entry + "\n"
       case "--metadata-is-complete": isDeclaration = true
+      case "--print-log-dir": printsLogDirectory = true
       case "--restore": bucketCommand = BucketCommand(.restore)
       case "--download": bucketCommand = BucketCommand(.download)
       case "--version":
@@ -63,6 +66,10 @@ extension BrokerProcess {
       }
     }
     guard settings.file != nil || settings.usesEnvironment else { leave(2, "--config is missing\n\n" + usage) }
+    if printsLogDirectory {
+      do { print(try settings.logDirectory()) } catch { leave(1, "\(error)\n") }
+      return
+    }
     EventLoop.returnFreedMemory()
     // Only the owner may read records, offsets and settings: folders get mode 0700, files 0600.
     umask(0o077)

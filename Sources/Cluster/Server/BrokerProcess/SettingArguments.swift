@@ -4,6 +4,7 @@ import Libc
 import NodeConfiguration
 import Primitives
 import Secrets
+import Settings
 
 /// Where a broker's command line says that its settings are. Options win over variables, and variables over the file.
 struct SettingArguments {
@@ -23,6 +24,14 @@ struct SettingArguments {
     if usesEnvironment { surroundings.newClusterID = EnvironmentSettings.defaultClusterID }
     if file.map(SmallFile.canBeReadAgain) ?? true { surroundings.readAgain = { try properties() } }
     return try BrokerConfiguration(try properties(), file: file ?? "the KAFKA_* variables", in: surroundings)
+  }
+
+  /// Empty if none is set. No other setting is checked, because it may name a file on a disk that is not mounted yet.
+  func logDirectory() throws -> String {
+    let properties = try properties()
+    let name = properties[Setting.logDirs.name] == nil ? Setting.logDir.name : Setting.logDirs.name
+    let entries = try properties.settings(from: .system) { $0 == name }
+    return SettingValue.items(entries.first { $0.key == name }?.value ?? "").first ?? ""
   }
 
   private func properties() throws(ConfigurationError) -> PropertiesFile {
