@@ -29,13 +29,18 @@ def upgrade_and_roll_back(folder: pathlib.Path) -> None:
     kubectl("exec", f"{NAME}-0", "--", "streamsocial", "topics", "create", "posts")
     kubectl("exec", "--stdin", f"{NAME}-0", "--", "streamsocial", "produce", "posts", given="hello\n")
     helm("upgrade", CHART, "--reuse-values")
-    helm("upgrade", CHART, "--reuse-values")
+    helm("rollback", 1)
+    helm("upgrade", CHART, "--reuse-values", r"--set=brokers.settings.log\.retention\.hours=-1")
     release.change_secret(NAME, "token-key", "rotated")
-    expect_refusal("Downgrade_to_0_5", lambda: helm("rollback", 1, "--force-conflicts"))
-    # Helm leaves a refused rollback pending.
-    helm("rollback", 3)
-    helm("upgrade", old, "--reuse-values", "--no-hooks")
+    expect_refusal("revoked passwords", lambda: helm("rollback", 1, "--force-conflicts", "--no-hooks"))
+    expect_refusal("lacks log.retention.hours=-1", lambda: helm("rollback", 1, "--server-side=false", "--no-hooks"))
+    kubectl("rollout", "status", f"statefulset/{NAME}", "--timeout=5m")
+    helm("upgrade", old, "--values", "-", r"--set=brokers.settings.log\.retention\.hours=-1")
     assert release.secret("token-key", NAME) == "rotated", "a revoked key is back"
     assert kubectl("exec", f"{NAME}-0", "--", "streamsocial", "consume", "posts", "-e", "--values") == "hello\n"
+    # The secret `own` does not exist, so the pod stays down from here on.
+    options = ("--namespace", release.NAMESPACE, "--reuse-values", "--no-hooks")
+    run("helm", "upgrade", NAME, CHART, *options, "--set=existingSecret=own")
+    expect_refusal("lacks existingSecret", lambda: helm("rollback", 4, "--server-side=false", "--no-hooks"))
     run("helm", "uninstall", NAME, "--namespace", release.NAMESPACE)
     kubectl("wait", "--for=delete", f"pod/{NAME}-0", "--timeout=5m")

@@ -274,7 +274,7 @@ def test_the_values_of_the_previous_chart_are_enough() -> None:
 
 @pytest.mark.parametrize(("pod", "is_new", "waits"), [(3, True, True), (3, False, False), (2, True, False)])
 def test_only_an_added_broker_waits_for_its_name(tmp_path: pathlib.Path, pod: int, is_new: bool, waits: bool) -> None:
-    for name in ("streamsocial-broker", "sleep"):
+    for name in ("streamsocial", "streamsocial-broker", "sleep"):
         (tmp_path / name).symlink_to(str(shutil.which("echo")))
     (tmp_path / "data").mkdir()
     if not is_new:
@@ -344,13 +344,53 @@ def test_a_forgotten_value_exposes_no_data(
 
 def test_an_upgrade_from_0_5_keeps_authentication(tmp_path: pathlib.Path) -> None:
     mount(tmp_path, render("logins.enabled=true"))
-    (tmp_path / "guarded-values").unlink()
+    (tmp_path / "start-node").write_text("of 0.5")
+    (tmp_path / "guarded-values").write_text("left by a downgrade")
     assert "logins.enabled=true is missing" in job_refusal(tmp_path, render())
 
 
 def test_an_old_pod_restarts_with_the_new_settings(tmp_path: pathlib.Path) -> None:
     mount(tmp_path, render(in_json={"brokers.settings": {"log.retention.ms": -1}}))
+    (tmp_path / "last-settings").write_text("log.retention.ms=-1")
     assert not pod_refusal(tmp_path, render())
+
+
+def test_a_reinstallation_on_volumes_of_0_5_needs_explicit_values(tmp_path: pathlib.Path) -> None:
+    values = [
+        "logins.enabled=false",
+        "tls.secretName=",
+        "existingSecret=own",
+        r"brokers.settings.log\.retention\.ms=-1",
+    ]
+    for missing in [*values, None]:
+        objects = render(*(one for one in values if one != missing))
+        mount(tmp_path, objects)
+        assert bool(pod_refusal(tmp_path, objects)) == bool(missing), missing
+
+
+def test_a_rolling_upgrade_from_0_5_needs_no_explicit_values(tmp_path: pathlib.Path) -> None:
+    objects = render()
+    mount(tmp_path, objects)
+    (tmp_path / "streamsocial").write_text("#!/bin/sh\n")
+    assert not pod_refusal(tmp_path, objects)
+
+
+def test_a_reinstallation_with_argo_cd_keeps_the_secret(tmp_path: pathlib.Path) -> None:
+    objects, settings = render(), tmp_path / "settings"
+    assert "helm.sh/hook" not in objects["Secret", "kafka"]["metadata"]["annotations"]
+    settings.mkdir()
+    mount(settings, {("ConfigMap", "kafka"): {"data": {}}})
+    assert not job_refusal(settings, objects)
+    (tmp_path / "secrets").mkdir()
+    (tmp_path / "secrets/admin-password").write_text("kept")
+    assert "would replace its passwords" in job_refusal(settings, objects)
+
+
+@pytest.mark.parametrize("has_policy", [True, False])
+def test_the_job_of_0_5_can_roll_back_only_under_the_policy(has_policy: bool) -> None:
+    objects = render(in_json={"brokers.guardScale": has_policy})
+    assert (("ValidatingAdmissionPolicy", "streamsocial.social.kafka.downgrade") in objects) == has_policy
+    assert (objects["ConfigMap", "kafka"]["data"]["replicas"] == "3") == has_policy
 
 
 @pytest.mark.parametrize(
@@ -368,7 +408,7 @@ def test_no_rolling_update_mixes_in_a_platform_of_0_5(
     objects = render("platform.enabled=true,platform.database.secretName=database")
     for name, text in objects["ConfigMap", "kafka"]["data"].items():
         (tmp_path / name).write_text(text)
-    (tmp_path / "brokers").replace(tmp_path / "replicas")
+    (tmp_path / "start-node").write_text("of 0.5")
     for name, text in (("streamsocial", f"streamsocial {version}"), ("timeout", response)):
         (tmp_path / name).write_text(f"#!/bin/sh\necho '{text}'\n")
         (tmp_path / name).chmod(0o755)
@@ -414,6 +454,7 @@ def refusals(folder: pathlib.Path, before: dict[str, object], after: dict[str, o
     """Why an upgrade is refused, and why a reinstallation is. Empty if it passes."""
     old, new = render(in_json=before), render(in_json=after)
     mount(folder, old)
+    (folder / "data/meta.properties").unlink()
     assert not pod_refusal(folder, old)
     upgrade = job_refusal(folder, new)
     mount(folder, new)

@@ -64,6 +64,7 @@ class Release:
     def start(self, *brokers: int) -> None:
         [container] = pods(self.objects)["StatefulSet", "kafka"]["spec"]["containers"]
         for one in brokers:
+            (self.folder / f"volume-{one}").mkdir(exist_ok=True)
             own = {"POD_NAME": f"kafka-{one}", "VOLUME": f"{self.folder}/volume-{one}", "JOIN_DELAY_SECONDS": "0"}
             words = [*self.command("broker", container, **own), "--override", f"broker.rack={'aab'[one]}"]
             with (self.folder / f"broker-{one}.log").open("ab") as log:

@@ -68,7 +68,7 @@ def api(tmp_path, monkeypatch):
         server.objects = {
             "/version": {"major": "1", "minor": "34", "gitVersion": "v1.34.0"},
             **discovery(),
-            f"{CORE}/secrets": {"apiVersion": "v1", "kind": "SecretList", "items": []},
+            f"{CORE}/configmaps": {"apiVersion": "v1", "kind": "ConfigMapList", "items": []},
         }
         server.options = [f"--kube-apiserver=https://127.0.0.1:{server.server_port}", f"--kube-ca-file={certificate}"]
         server.options += ["--kube-token=right", f"--kubeconfig={os.devnull}"]
@@ -109,7 +109,7 @@ def test_an_upgrade_from_0_5_keeps_the_secret_and_stops_all_old_consumers(api):
     brokers = api.objects["/apis/apps/v1/namespaces/social/statefulsets/kafka"] = first["StatefulSet", "kafka"]
     secret = api.objects[f"{CORE}/secrets/kafka"] = first["Secret", "kafka"]
     assert "strategy" not in render(api, platform)["Deployment", "kafka-platform"]["spec"]
-    del brokers["metadata"]["annotations"]["streamsocial/chart-version"]
+    brokers["spec"]["template"]["metadata"]["annotations"]["streamsocial/settings"] = "0" * 64
     strategy = render(api, platform)["Deployment", "kafka-platform"]["spec"]["strategy"]
     assert strategy["rollingUpdate"] == {"maxSurge": 0, "maxUnavailable": "100%"}
     del secret["metadata"]["annotations"]
@@ -125,12 +125,14 @@ def test_an_upgrade_keeps_the_secret_that_the_brokers_use(api):
     render(api, "--set=existingSecret=kafka")
 
 
-def test_an_installation_on_volumes_of_0_5_needs_explicit_values(api, tmp_path):
-    api.objects[f"{CORE}/configmaps"] = {"apiVersion": "v1", "kind": "ConfigMapList", "items": []}
-    logins, retention = "--set=logins.enabled=false", r"--set=brokers.settings.log\.retention\.hours=168"
-    assert "first-revision" not in render(api)["ConfigMap", "kafka"]["data"]
+def test_an_upgrade_from_0_5_without_hooks_drops_no_values(api, tmp_path):
+    logins, retention = "--set=logins.enabled=true", r"--set=brokers.settings.log\.retention\.hours=-1"
+    objects = render(api, logins, retention)
+    assert "earlier-values" not in objects["ConfigMap", "kafka"]["data"]
+    objects["ConfigMap", "kafka"]["data"]["start-node"] = "of 0.5"
     for options in ([logins], [retention], [logins, retention]):
-        objects = render(api, "--is-upgrade=false", *options)
+        api.objects[f"{CORE}/configmaps/kafka"] = objects["ConfigMap", "kafka"]
+        objects = render(api, *options)
         mount(tmp_path, objects)
         assert bool(pod_refusal(tmp_path, objects)) == (len(options) == 1)
 

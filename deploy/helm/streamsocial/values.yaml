@@ -43,7 +43,8 @@ brokers:
   onePerMachine: false
   # Lets a drain of Kubernetes' machines evict only one broker at a time, and only while all others are in sync.
   disruptionBudget: true
-  # Refuses `kubectl scale`, which would stop brokers without draining them. This policy belongs to no namespace.
+  # Refuses `kubectl scale`, which would stop brokers without draining them, and checks rollbacks to 0.5.
+  # These policies belong to no namespace.
   guardScale: true
   # For files and variables that `settings` names.
   env: []

@@ -8,7 +8,7 @@ metadata:
   labels: {{ include "streamsocial.podLabels" (list . "broker") }}
   annotations:
     {{- $files := print (include "streamsocial.serverProperties" .) (.Files.Get "files/start-node") }}
-    {{- $own := dict "streamsocial/settings" (sha256sum $files) "kubectl.kubernetes.io/default-container" "broker" }}
+    {{- $own := dict "streamsocial/settings" (sha256sum $files | print "sha256:") "kubectl.kubernetes.io/default-container" "broker" }}
     {{- merge $own .Values.pods.annotations | toYaml | nindent 4 }}
 spec:
   {{- include "streamsocial.pod" (list . .Values.brokers) | nindent 2 }}

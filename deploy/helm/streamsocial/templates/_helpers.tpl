@@ -25,11 +25,21 @@
 {{ toJson .Values.newSecrets }}
 {{- end }}
 
-{{/* Not empty if the running release was made by a chart before 0.6. */}}
+{{/* Not empty if the running release was made by a chart before 0.6, whose checksums have no prefix. */}}
 {{- define "streamsocial.upgradesOldChart" -}}
 {{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "streamsocial.name" .) -}}
-{{ if not (dig "metadata" "annotations" "streamsocial/chart-version" "" .) }}true{{ end }}
+{{ if not (dig "metadata" "annotations" "streamsocial/settings" "" .spec.template | hasPrefix "sha256:") }}true{{ end }}
 {{- end -}}
+{{- end }}
+
+{{/* Empty with Argo CD and `helm template`. With access to the cluster, even an empty list is a map. */}}
+{{- define "streamsocial.seesCluster" -}}
+{{ if lookup "v1" "ConfigMap" .Release.Namespace "" }}true{{ end }}
+{{- end }}
+
+{{/* Not empty if the chart creates admission policies. */}}
+{{- define "streamsocial.hasPolicies" -}}
+{{ if and .Values.brokers.guardScale (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/ValidatingAdmissionPolicy") }}true{{ end }}
 {{- end }}
 
 {{/* Not random, because the volumes keep it, and tools such as Argo CD render the chart anew each time. */}}
@@ -144,7 +154,7 @@ securityContext:
 
 {{/* For pods that must restart when client.properties changes. */}}
 {{- define "streamsocial.clientAnnotations" -}}
-{{- $checksum := include "streamsocial.clientProperties" . | sha256sum -}}
+{{- $checksum := include "streamsocial.clientProperties" . | sha256sum | print "sha256:" -}}
 {{ merge (dict "streamsocial/settings" $checksum) .Values.pods.annotations | toYaml }}
 {{- end }}
 

@@ -69,11 +69,15 @@ listener.name.{{ . }}.scram-sha-512.sasl.jaas.config={{ $module }} \
 {{- end }}
 {{- end }}
 
+{{/* Matches the lines of server.properties whose loss can delete or expose data. */}}
+{{- define "streamsocial.guardedSettings" -}}
+(?m)^[\w.-]*(retention|log\.clean|ssl\.client\.auth|protocol\.map)[\w.]*=.*
+{{- end }}
+
 {{/* What files/check-values compares. A value that was not given has no line. */}}
 {{- define "streamsocial.guardedValues" -}}
 name={{ include "streamsocial.name" . }}
-{{- $names := `(?m)^[\w.-]*(retention|log\.clean|ssl\.client\.auth|protocol\.map)[\w.]*=.*` }}
-{{- range regexFindAll $names (include "streamsocial.serverProperties" .) -1 }}
+{{- range regexFindAll (include "streamsocial.guardedSettings" .) (include "streamsocial.serverProperties" .) -1 }}
 {{ . }}
 {{- end }}
 {{- if kindIs "bool" .Values.logins.enabled }}

@@ -2,11 +2,11 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "streamsocial.metadata" (list . "broker" "") | nindent 2 }}
-  # For checks.yaml, at the next upgrade.
+  # For checks.yaml and downgrade.yaml.
   annotations:
-    streamsocial/chart-version: {{ quote .Chart.Version }}
     streamsocial/controllers: {{ quote .Values.brokers.controllers }}
     streamsocial/cluster-id: {{ include "streamsocial.clusterId" . | quote }}
+    streamsocial/existing-secret: {{ .Values.existingSecret | default "" | quote }}
     streamsocial/protocol: {{ include "streamsocial.protocol" . }}
     streamsocial/storage: {{ include "streamsocial.storage" . | quote }}
 spec:

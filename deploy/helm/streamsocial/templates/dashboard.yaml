@@ -6,6 +6,8 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   {{- include "streamsocial.metadata" (list . "dashboard" "-dashboard") | nindent 2 }}
+  annotations:
+    streamsocial/existing-secret: {{ .Values.existingSecret | default "" | quote }}
 spec:
   selector: {matchLabels: {{ $labels }}}
   template:

@@ -5,6 +5,8 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   {{- include "streamsocial.metadata" (list . "platform" "-platform") | nindent 2 }}
+  annotations:
+    streamsocial/existing-secret: {{ .Values.existingSecret | default "" | quote }}
 spec:
   replicas: {{ $platform.replicas }}
   {{- if include "streamsocial.upgradesOldChart" . }}

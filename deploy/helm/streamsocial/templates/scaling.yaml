@@ -1,7 +1,7 @@
 {{- $name := include "streamsocial.name" . }}
 {{- $newPassword := get (include "streamsocial.newSecrets" . | fromJson) "admin-password" }}
-{{- /* Only a renderer without access to the cluster can overlook the secret. With access, even an empty list is a map. */}}
-{{- if and $newPassword (lookup "v1" "Secret" .Release.Namespace "") }}{{ $newPassword = "" }}{{ end }}
+{{- /* Only a renderer without access to the cluster can overlook the secret. */}}
+{{- if include "streamsocial.seesCluster" . }}{{ $newPassword = "" }}{{ end }}
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -50,7 +50,7 @@ spec:
             {{- include "streamsocial.clientMounts" . | nindent 12 }}
       volumes:
         {{- include "streamsocial.clientVolumes" (list .) | nindent 8 }}
-{{- if and .Values.brokers.guardScale (.Capabilities.APIVersions.Has "admissionregistration.k8s.io/v1/ValidatingAdmissionPolicy") }}
+{{- if include "streamsocial.hasPolicies" . }}
 {{- $policy := printf "streamsocial.%s.%s" .Release.Namespace $name }}
 ---
 apiVersion: admissionregistration.k8s.io/v1

@@ -18,12 +18,15 @@ apiVersion: v1
 kind: Secret
 metadata:
   {{- include "streamsocial.metadata" (list . "broker" "") | nindent 2 }}
-  # A hook is no part of a revision, so neither a rollback nor `helm uninstall` touches the passwords. It is rendered
-  # only while an entry is missing, and comes after the job that refuses to replace them.
   annotations:
+    helm.sh/resource-policy: keep
+    {{- /* Argo CD has no revisions with passwords, and would delete an existing secret to create a hook. */}}
+    {{- if include "streamsocial.seesCluster" . }}
+    # A hook is no part of a revision, so neither a rollback nor `helm uninstall` touches the passwords. It is rendered
+    # only while an entry is missing.
     helm.sh/hook: pre-install,pre-upgrade
     helm.sh/hook-weight: "1"
-    helm.sh/resource-policy: keep
+    {{- end }}
 {{- $data := $secret.data | default dict }}
 {{- range $key, $text := $new }}{{ $_ := set $data $key (b64enc $text) }}{{ end }}
 data: {{ toJson $data }}
