@@ -11,15 +11,30 @@ import pytest
 from support.cluster import Cluster
 from support.paths import PLATFORM
 from support.platform.gateway import GatewayClient, post
+from support.platform.platform_processes import Consumer
+from support.ports import free_port
+from support.services.postgres import Postgres, address
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 
 
+def start_waiting_gateway(
+    stack: contextlib.ExitStack, cluster: Cluster, port: int, directory: pathlib.Path
+) -> GatewayClient:
+    gateway = GatewayClient(port)
+    options = ["--port", str(port), "-b", cluster.bootstrap, "--data-dir", str(directory), "--create-topics"]
+    stack.callback(stack.enter_context(subprocess.Popen([PLATFORM, "gateway", *options])).kill)
+    until(gateway.health, 60, "the gateway listens")
+    until(lambda: "release 0.5" in gateway.get("/health/ready", 503)["reason"], 60, "the gateway says why it waits")
+    gateway.post(post(7, "hello"), status=503)
+    return gateway
+
+
 def test_a_gateway_accepts_no_event_while_an_old_consumer_runs(
     start_cluster: Callable[..., Cluster], port: int, tmp_path: pathlib.Path
 ) -> None:
-    cluster, gateway = start_cluster(brokers=1), GatewayClient(port)
+    cluster = start_cluster(brokers=1)
     cluster.create_topic("posts", partitions=1, replication_factor=1)
     names = {"group.id": "timeline-0a1b-1", "client.id": "streamsocial-timeline@web-1/5f3a09c2"}
     with contextlib.ExitStack() as stack:
@@ -27,10 +42,36 @@ def test_a_gateway_accepts_no_event_while_an_old_consumer_runs(
         stack.callback(old.close)
         old.subscribe(["posts"])
         until(lambda: old.poll(0.1) is None and old.assignment(), 60, "the old consumer has joined")
-        options = ["--port", str(port), "-b", cluster.bootstrap, "--data-dir", str(tmp_path), "--create-topics"]
-        stack.callback(stack.enter_context(subprocess.Popen([PLATFORM, "gateway", *options])).kill)
-        until(gateway.health, 60, "the gateway listens")
-        until(lambda: "release 0.5" in gateway.get("/health/ready", 503)["reason"], 60, "the gateway names it")
-        gateway.post(post(7, "hello"), status=503)
+        gateway = start_waiting_gateway(stack, cluster, port, tmp_path)
         old.unsubscribe()
         until(lambda: old.poll(0.1) is None and gateway.health() == 200, 120, "the gateway is ready")
+
+
+@pytest.mark.parametrize("is_replaced", [True, False])
+def test_a_gateway_waits_for_an_old_consumer_that_has_lost_its_session(
+    start_cluster: Callable[..., Cluster], port: int, tmp_path: pathlib.Path, is_replaced: bool
+) -> None:
+    cluster, mark = start_cluster(brokers=1), tmp_path / "platform/timeline/instance-1"
+    mark.parent.mkdir(parents=True)
+    mark.write_text(f"{1 << 63}\n")
+    with contextlib.ExitStack() as stack:
+        gateway = start_waiting_gateway(stack, cluster, port, tmp_path)
+        if is_replaced:
+            stack.callback(Consumer("timeline", cluster, tmp_path).kill)
+        until(lambda: gateway.health() == 200, 120, "the gateway is ready")
+        assert mark.exists() == is_replaced
+
+
+def test_the_database_shows_an_old_consumer_that_is_in_no_group(
+    start_cluster: Callable[..., Cluster], port: int, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster, members = start_cluster(brokers=1), "streamsocial_platform.member"
+    with contextlib.ExitStack() as stack:
+        server = stack.enter_context(contextlib.closing(Postgres(free_port())))
+        monkeypatch.setenv("STREAMSOCIAL_DATABASE", address(server.port))
+        stack.callback(Consumer("timeline", cluster, tmp_path).kill)
+        until(lambda: server.sql(f"SELECT to_regclass('{members}')"), 60, "the consumer has created the tables")
+        server.sql(f"INSERT INTO {members} VALUES ('timeline', 'web-1', 5, 0, NULL, now() + interval '1h')")
+        gateway = start_waiting_gateway(stack, cluster, port, tmp_path)
+        server.sql(f"DELETE FROM {members} WHERE name = 'web-1'")
+        until(lambda: gateway.health() == 200, 120, "the gateway is ready")

@@ -1,35 +1,120 @@
+import Database
 import KafkaClient
+import Libc
+import PostgresResults
 import Sinks
 
 /// Finds running consumers of release 0.5 or older. They ignore `keep_followers` and the gateway's logical timestamps,
 /// so they would store wrong results for a newer gateway's events.
-package enum OldConsumers {
-  package struct Found: Error, CustomStringConvertible {
-    let clientID: String
+///
+/// Their groups do not show them while brokers restart. So once one has left a trace in the folder or the database, it
+/// counts as running until a newer consumer has replaced it, or it has had time to rejoin.
+package actor OldConsumers {
+  package enum Obstacle: Error, CustomStringConvertible {
+    case running(String)
+    case unknown
 
     package var description: String {
-      "the consumer \(clientID) runs release 0.5 or older, and would misread this gateway's events. Upgrade or stop it"
+      switch self {
+      case .running(let name):
+        "the consumer \(name) runs release 0.5 or older, and would misread this gateway's events. Upgrade or stop it"
+      case .unknown:
+        "a consumer of release 0.5 or older may still run. Waiting for the group coordinators to show that none does"
+      }
     }
+  }
+
+  private struct Traces: Sendable {
+    var marks: [String]
+    var members: [PlatformMember] = []
+    /// The groups that these consumers would join. Nil if the database is unavailable.
+    var groups: [String]?
+
+    var isEmpty: Bool { marks.isEmpty && members.isEmpty }
   }
 
   /// Ends the client id of every newer consumer.
   static let clientIDSuffix: String = "+v2"
+  private static let sinks: [Sink] = [.timeline, .notifications]
   private static let timeout: Duration = .seconds(1)
+  /// Longer than librdkafka's maximum reconnect backoff.
+  private static let rejoinTimeout: Duration = .seconds(15)
 
-  /// Skips the groups that cannot be described, because a gateway must start while a coordinator is down.
-  package static func requireNone(on bootstrapServers: String) async throws(Found) {
-    let end = ContinuousClock.now + timeout * 4
-    guard let admin = try? await Admin.connect(to: bootstrapServers, timeout: timeout, end: end),
-      let groups = try? await admin.groups(timeout: timeout)
-    else { return }
-    for sink in [Sink.timeline, .notifications] {
+  private let servers: String
+  private let directory: String
+  private let database: PostgresStore?
+  /// The sum of the pauses between consecutive checks that found the groups free of old consumers.
+  private var absence: Duration = .zero
+  private var lastAbsence: ContinuousClock.Instant?
+  private var hasPassed: Bool = false
+
+  /// `directory` has the sinks' folders.
+  package init(servers: String, directory: String, database: PostgresStore?) {
+    self.servers = servers
+    self.directory = directory
+    self.database = database
+  }
+
+  /// Call it every second until it succeeds. Without traces, a gateway can start while a coordinator is down.
+  package func requireNone() async throws(Obstacle) {
+    if hasPassed { return }
+    // A long pause means that the caller could not reach the brokers.
+    absence = lastAbsence.take().map { absence + min(.now - $0, .seconds(2)) } ?? .zero
+    let traces: Traces = await WorkerThread.run { [self] in findTraces() }
+    if let member = traces.members.first(where: { !$0.isSilent }) { throw .running("\(member.part)@\(member.name)") }
+    let isConclusive: Bool = try await searchGroups(including: traces.isEmpty ? [] : traces.groups ?? [])
+    guard isConclusive || traces.isEmpty && traces.groups != nil else { throw .unknown }
+    if !traces.isEmpty {
+      lastAbsence = .now
+      guard absence >= Self.rejoinTimeout else { throw .unknown }
+      await WorkerThread.run { [self] in removeTraces() }
+    }
+    hasPassed = true
+  }
+
+  /// Blocks.
+  private nonisolated func findTraces() -> Traces {
+    var traces = Traces(marks: Self.sinks.flatMap { InstanceMark.oldPaths(of: $0, in: directory) })
+    guard let database else { return Traces(marks: traces.marks, groups: Self.sinks.map(\.fileGroup)) }
+    do throws(DatabaseError) {
+      traces.members = try database.members().filter { $0.isOld && Self.sinks.map(\.rawValue).contains($0.part) }
+      traces.groups = try database.generations().filter { Self.sinks.contains($0.sink) }.map(\.group)
+    } catch {
+      if error.isMissingTable { traces.groups = [] }
+    }
+    return traces
+  }
+
+  /// Spares the next gateway the wait. Blocks.
+  private nonisolated func removeTraces() {
+    let traces: Traces = findTraces()
+    for path in traces.marks { unlink(path) }
+    for member in traces.members { database?.leave(part: member.part, name: member.name) }
+  }
+
+  /// Returns whether all brokers and coordinators have responded. No broker lists a group without a coordinator.
+  private nonisolated func searchGroups(including known: [String]) async throws(Obstacle) -> Bool {
+    let end: ContinuousClock.Instant = .now + Self.timeout * 4
+    var isConclusive: Bool = true
+    guard let admin = try? await Admin.connect(to: servers, timeout: Self.timeout, end: end),
+      let listed = try? await admin.groups(timeout: Self.timeout, skipping: { _, _ in isConclusive = false })
+    else { return false }
+    for sink in Self.sinks {
       // The group of a generation in PostgreSQL begins with the same name.
-      for group in groups where group.id.hasPrefix(sink.fileGroup) {
-        let members = (try? await admin.members(of: group.id, timeout: timeout).members) ?? []
-        for id in members.map(\.clientID) where id.hasPrefix("streamsocial-\(sink.rawValue)@") {
-          guard id.hasSuffix(clientIDSuffix) else { throw Found(clientID: id) }
+      for group in Set(known + listed.map(\.id)) where group.hasPrefix(sink.fileGroup) {
+        var clients: [String] = []
+        do throws(BrokerError) {
+          clients = try await admin.members(of: group, timeout: Self.timeout).members.map(\.clientID)
+        } catch {
+          // A gateway without Describe on the groups would wait forever.
+          if case .refused(.groupAuthorizationFailed, _) = error { continue }
+          isConclusive = false
+        }
+        for id in clients where id.hasPrefix("streamsocial-\(sink.rawValue)@") {
+          guard id.hasSuffix(Self.clientIDSuffix) else { throw .running(id) }
         }
       }
     }
+    return isConclusive
   }
 }

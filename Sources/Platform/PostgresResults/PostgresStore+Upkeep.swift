@@ -6,6 +6,8 @@ import Social
 /// A gateway or a consumer that uses the database.
 public struct PlatformMember: Sendable, Equatable {
   public static let gateway = "gateway"
+  /// Releases up to 0.5 report at most 5.
+  fileprivate static let version: Int64 = 6
 
   /// `gateway`, or a sink.
   public var part: String
@@ -14,6 +16,8 @@ public struct PlatformMember: Sendable, Equatable {
   public var errors: SinkErrors
   /// The time since it last reported.
   public var silentMilliseconds: Int64
+  /// Whether it runs release 0.5 or older.
+  package var isOld: Bool = false
 
   public var isSilent: Bool { silentMilliseconds > 5000 }
 }
@@ -28,7 +32,7 @@ extension PostgresStore {
         INSERT INTO \(catalog).member VALUES ($1::text, $2::text, $3::bigint, $4::bigint, nullif($5::text, ''), now())
         ON CONFLICT (part, name) DO UPDATE
         SET version = excluded.version, errors = excluded.errors, trouble = excluded.trouble, seen = excluded.seen
-        """, part.parameter, name.parameter, Sink.timeline.version.parameter, Int64(errors.count).parameter,
+        """, part.parameter, name.parameter, PlatformMember.version.parameter, Int64(errors.count).parameter,
         (errors.present ?? "").parameter.filter { $0 != 0 })
     }
   }
@@ -47,14 +51,14 @@ extension PostgresStore {
     try pool.with { server throws(DatabaseError) in
       try server.run(
         """
-        SELECT part, name, errors, trouble, (1000 * extract(epoch FROM now() - seen))::bigint FROM \(catalog).member
-        WHERE seen > now() - interval '1h' ORDER BY part, name LIMIT 500
+        SELECT part, name, errors, trouble, (1000 * extract(epoch FROM now() - seen))::bigint, version::bigint
+        FROM \(catalog).member WHERE seen > now() - interval '1h' ORDER BY part, name LIMIT 500
         """)
     }.all { row in
       PlatformMember(
         part: row.text(0), name: row.text(1),
         errors: SinkErrors(count: Int(row.integer(2)), present: row.optionalText(3)),
-        silentMilliseconds: max(0, row.integer(4)))
+        silentMilliseconds: max(0, row.integer(4)), isOld: row.integer(5) < PlatformMember.version)
     }
   }
 

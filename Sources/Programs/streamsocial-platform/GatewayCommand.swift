@@ -53,13 +53,12 @@ enum GatewayCommand {
     ProcessLimits.raiseOpenFiles()
     let createsTopics = arguments[ConsumerCommand.createTopics]
     let (ends, end) = AsyncStream.makeStream(of: GatewayError?.self)
-    let hasCheckedConsumers = Flag()
+    let oldConsumers = OldConsumers(servers: servers, directory: directory + "/platform", database: results.database)
     let server = try GatewayServer(
       options,
       topics: {
         let counts = try await PlatformTopics.counts(on: servers, creating: createsTopics)
-        if !hasCheckedConsumers.isRaised { try await OldConsumers.requireNone(on: servers) }
-        hasCheckedConsumers.raise()
+        try await oldConsumers.requireNone()
         return counts
       },
       say: { ServiceLog.say("gateway", $0) }, failed: { end.yield($0) })

@@ -5,8 +5,11 @@ import Primitives
 ///
 /// Brokers also call a member fenced if it merely lost its session. Only this file shows that another process came.
 public struct InstanceMark: Sendable {
+  /// Releases up to 0.5 write only the number.
+  private static let suffix: String = " v2\n"
+
   private let path: String
-  private let mark = "\(UInt64.random(in: 1 << 63...(.max)))\n"
+  private let mark = "\(UInt64.random(in: 1 << 63...(.max)))" + InstanceMark.suffix
   private var isWritten = false
 
   /// Makes this process the last one.
@@ -20,4 +23,12 @@ public struct InstanceMark: Sendable {
 
   /// Whether another process has started since. True also if the mark could not be written, and nobody can know.
   public var isReplaced: Bool { !isWritten || SmallFile.text(of: path) != mark }
+
+  /// The paths of the marks of those instances that last started with release 0.5 or older.
+  package static func oldPaths(of sink: Sink, in directory: String) -> [String] {
+    let folder = SinkDirectory(directory, sink)
+    let names: [String] = (try? folder.names()) ?? []
+    let paths: [String] = names.filter { $0.hasPrefix("instance-") }.map { "\(folder.path)/\($0)" }
+    return paths.filter { path in SmallFile.text(of: path).map { !$0.isEmpty && !$0.hasSuffix(suffix) } ?? false }
+  }
 }
