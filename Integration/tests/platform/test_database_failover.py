@@ -8,7 +8,7 @@ import confluent_kafka
 import pytest
 
 from support.faults.relay import Relay
-from support.platform.gateway import new_id
+from support.platform.gateway import GatewayClient, new_id
 from support.platform.platform_processes import Consumer, Gateway
 from support.ports import free_port
 from support.services.postgres import Postgres, address
@@ -45,8 +45,16 @@ class Site:
         self.standby.start()
 
     def block(self):
-        self.other.post(BLOCK)
+        at = self.other.post(BLOCK)["at"]
         until(lambda: posts(self.other) == 0, 60, "the block is in effect")
+        return at
+
+    def block_after_promotion(self):
+        self.consumer.end()
+        self.standby.promote()
+        self.consumer.words += ["--database", address(self.standby.port)]
+        self.consumer.start()
+        return self.block()
 
     def cut_off(self):
         self.relay.is_closed = True
@@ -122,11 +130,7 @@ def test_a_former_primary_is_rejected(site, old_primary):
     if old_primary == "restarted":
         site.gateway.kill()
         stop(site.primary)
-    site.consumer.end()
-    site.standby.promote()
-    site.consumer.words += ["--database", address(site.standby.port)]
-    site.consumer.start()
-    site.block()
+    site.block_after_promotion()
     if old_primary == "running":
         until(lambda: posts(site.gateway) == 0, 60, "the gateway uses the new primary")
     site.standby.kill()
@@ -143,11 +147,7 @@ def test_a_gateway_that_reaches_only_an_unfenced_old_primary_rejects_it(site, ha
     site.gateway.start()
     until(lambda: posts(site.gateway) == 1, 60, "the gateway serves")
     site.gateway.process.send_signal(signal.SIGSTOP)
-    site.consumer.end()
-    site.standby.promote()
-    site.consumer.words += ["--database", address(site.standby.port)]
-    site.consumer.start()
-    site.block()
+    site.block_after_promotion()
     if not has_brokers:
         site.cluster.kill(1)
     site.gateway.process.send_signal(signal.SIGCONT)
@@ -155,6 +155,32 @@ def test_a_gateway_that_reaches_only_an_unfenced_old_primary_rejects_it(site, ha
     until(lambda: posts(site.gateway) is None and complaint in site.gateway.log.read_text(), 40, "reads are rejected")
     until(lambda: site.gateway.ask("GET", "/health/readable")[0] == 503, 60, "the load balancer is told")
     assert posts(site.gateway) is None
+
+
+def test_a_new_gateway_never_serves_an_unfenced_old_primary(site):
+    until(lambda: site.primary.sql("TABLE streamsocial_platform.verified"), 60, "the primary is verified")
+    site.gateway.kill()
+    site.block_after_promotion()
+    # It commits its offsets when it stops.
+    site.consumer.end()
+    site.gateway.words[-1] = address(site.primary.port)
+    site.gateway.start()
+    site.expect_rejection("primary")
+
+
+def test_an_old_primary_that_cannot_be_detected_does_not_pass_for_current(site):
+    site.gateway.kill()
+    site.gateway.words[-1] = address(site.primary.port)
+    site.gateway.start()
+    until(lambda: site.primary.sql("TABLE streamsocial_platform.verified"), 60, "the primary is verified")
+    until(lambda: posts(site.gateway) == 1, 60, "the gateway serves")
+    site.gateway.process.send_signal(signal.SIGSTOP)
+    at = site.block_after_promotion()
+    site.cluster.kill(1)
+    site.gateway.process.send_signal(signal.SIGCONT)
+    client, timeline = GatewayClient(site.gateway.port), "/v1/users/reader/timeline"
+    assert client.ask("GET", f"{timeline}?after={at}")[2].get("behind_ms") != 0
+    until(lambda: client.ask("GET", timeline)[2].get("behind_ms", 0) != 0, 60, "every response reports the lag")
 
 
 def test_an_address_that_moves_unnoticed_leads_to_no_stale_read(site):

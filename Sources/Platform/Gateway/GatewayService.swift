@@ -87,6 +87,9 @@ final class GatewayService: @unchecked Sendable {
     probe.afterReading = { [unowned self] in
       if writeTrouble == nil { timekeeper?.tick(reviewing: intake?.handleRaces.tick() ?? []) }
     }
+    if let store = reader.place.database {
+      commitWatch = Task.detached { [servers = bootstrapServers] in await CommitWatch(servers: servers, store: store).run() }
+    }
     for asset in WebFiles.assets + [WebFiles.openAPI] { server.serve(asset) }
     for route in Self.routes {
       server.route(route.method, route.path) { [unowned self] request, responder in
@@ -124,9 +127,6 @@ final class GatewayService: @unchecked Sendable {
       failoverWatch = Task.detached { [failoverFloor, servers = bootstrapServers] in
         var search = FloorSearch(servers: servers, counts: counts)
         await failoverFloor.serve { try await search.floor(from: $0) }
-      }
-      if let store = reader.place.database {
-        commitWatch = Task.detached { [servers = bootstrapServers] in await CommitWatch(servers: servers, store: store).run() }
       }
       guard servesStreams else { return doWithoutLog() }
       serveLogEnds(counts)

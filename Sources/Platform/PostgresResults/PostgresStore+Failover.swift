@@ -19,10 +19,14 @@ extension PostgresStore {
     var isVerifying = false
     var splitBrain = SplitBrainCheck()
     var suspectsSplitBrain = false
+    var needsFirstCheck: Bool = true
+    /// Until when the first readers wait for the committed offsets.
+    var firstCheckDeadline: ContinuousClock.Instant?
     /// Nil until it is known.
     var hasCitus: Bool?
   }
 
+  private static let firstCheckTimeout: Duration = .seconds(3)
   private static let requestStart = TaskLocal<ContinuousClock.Instant?>(wrappedValue: nil)
 
   /// Lets the reads that `body` makes on this thread share a check.
@@ -50,7 +54,7 @@ extension PostgresStore {
       // A suspected primary is verified too, because that ends the trust in its predecessor.
       if !isVerified(server) {
         startVerification(floor)
-      } else if !failover.withLock({ $0.suspectsSplitBrain }) {
+      } else if try !suspectsSplitBrain(on: server) {
         server.checkedAt = start
         return
       }
@@ -105,7 +109,7 @@ extension PostgresStore {
 
   // MARK: - Two primaries
 
-  /// Nil before the first `checkForSplitBrain`.
+  /// Nil before the first check.
   package var timelineGroup: String? { failover.withLock { $0.splitBrain.group } }
 
   package func noteCommitted(_ offsets: FailoverFloor.Offsets, of group: String) {
@@ -121,7 +125,29 @@ extension PostgresStore {
     }
     let candidates: Int = pool.roles.count { if case .standby = $0 { false } else { true } }
     let isSuspected = check.suspects(try readCursors(of: timeline), othersAreStandbys: candidates <= 1)
-    failover.withLock { $0.suspectsSplitBrain = isSuspected }
+    failover.withLock { if check.hasFetched == $0.splitBrain.hasFetched { $0.suspectsSplitBrain = isSuspected } }
+  }
+
+  /// The first readers wait for a check, because another server may have been promoted long before this process began.
+  private func suspectsSplitBrain(on server: PostgresConnection) throws(DatabaseError) -> Bool {
+    if failover.withLock({ $0.needsFirstCheck }), var cursors = try timelineCursors(on: server) {
+      let group: String = cursors.generation.group
+      let deadline: ContinuousClock.Instant = failover.withLock { state in
+        let deadline: ContinuousClock.Instant = state.firstCheckDeadline ?? .now + Self.firstCheckTimeout
+        state.firstCheckDeadline = deadline
+        state.splitBrain.group = group
+        return deadline
+      }
+      while !failover.withLock({ $0.splitBrain.hasFetched }), .now < deadline { usleep(2000) }
+      let committed: FailoverFloor.Offsets = failover.withLock { $0.splitBrain.committed }
+      _ = try cursors.refresh(from: server)
+      let isBehind: Bool = !cursors.reaches(committed)
+      failover.withLock { state in
+        if isBehind { state.suspectsSplitBrain = true }
+        state.needsFirstCheck = false
+      }
+    }
+    return failover.withLock { $0.suspectsSplitBrain }
   }
 
   // MARK: - Verified primaries

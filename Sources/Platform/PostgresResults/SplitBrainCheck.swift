@@ -8,6 +8,7 @@ struct SplitBrainCheck {
   /// The consumer group of the timeline's current generation.
   var group: String? { didSet { if group != oldValue { committed = [:] } } }
   private(set) var committed: FailoverFloor.Offsets = [:]
+  private(set) var hasFetched: Bool = false
   private var fetchedAt: ContinuousClock.Instant = .now
 
   /// Longer than a failover of the group's coordinator.
@@ -17,6 +18,7 @@ struct SplitBrainCheck {
   mutating func note(_ offsets: FailoverFloor.Offsets, of group: String) {
     guard group == self.group else { return }
     committed.merge(offsets) { $1 }
+    hasFetched = true
     fetchedAt = .now
   }
 

@@ -13,8 +13,10 @@ struct CommitWatch: Sendable {
   /// Runs until its task is cancelled.
   func run() async {
     while !Task.isCancelled {
-      if let group = store.timelineGroup { try? await follow(group) }
-      try? await Task.sleep(for: .milliseconds(500))
+      let group: String? = store.timelineGroup
+      if let group { try? await follow(group) }
+      // The gateway's first reads wait for the first offsets.
+      try? await Task.sleep(for: .milliseconds(group == nil ? 20 : 500))
     }
   }
 
