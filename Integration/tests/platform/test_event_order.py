@@ -85,6 +85,28 @@ def test_late_entries_are_counted_below_many_read_ones(gateway):
     assert unread(gateway, 21) == 2
 
 
+@pytest.mark.parametrize("reader, kind", [(60, "like"), (63, "follow"), (66, "post"), (69, "take_down")])
+def test_an_event_that_the_read_mark_overtakes_is_unread(gateway, cluster, reader, kind):
+    own = send(gateway, "post", reader, text="a")
+    start = time.time()
+    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap})
+
+    def arrive(events, dated, arrived):
+        for event in events:
+            value = json.dumps(event | {"id": new_id(start + dated)})
+            producer.produce("user-actions", value, partition=0, timestamp=int((start + arrived) * 1000))
+        assert producer.flush(60) == 0
+        send(gateway, "mute", reader, target_id=2)
+        return unread(gateway, reader)
+
+    action = {"type": kind, "post_id": own, "target_id": reader, "text": f"@{reader}", "reason": "spam"}
+    mark = {"type": "mark_read", "user_id": reader}
+    seen = [] if kind == "take_down" else [action | {"user_id": user} for user in range(603, 660, 3)]
+    assert arrive([*seen, mark], dated=0.02, arrived=0.03) == 0
+    assert arrive([action | {"user_id": 600}], dated=0.01, arrived=0.04) == 1
+    assert arrive([mark], dated=0.02, arrived=0.05) == 0
+
+
 def test_arrival_order_holds_after_the_clock_was_set_back(gateway, cluster):
     own, reported, dismissed = (send(gateway, "post", 30, text=text) for text in "abc")
     ahead = time.time() + 1800

@@ -111,6 +111,8 @@ struct Inbox {
     }
     let quoted = mentions.compactMap { notice in notice.post.flatMap { shown[$0] }.map { ($0, notice.newest) } }
     let mentioning = try naming(quoted, keys: keys)
+    let decisions: [PostID] = notices.filter { $0.terms != nil }.map { PostID(author: user, id: $0.newest) }
+    let mark: ReadMark = try self.mark.resolving(decisions, in: view)
     let late = try mark.lateEvents(among: quoted.map { PostID(author: $0.post.author, id: $1) }, in: view)
     let sanctioned = try feed.ownPosts(notices.filter { $0.terms != nil }.compactMap { $0.post.flatMap { posts[$0] } })
     let accepting = try feed.stillAccepting(among: notices.filter { $0.kind == .followAccepted }.flatMap(\.names))
@@ -219,8 +221,9 @@ struct Inbox {
         var isLarge = people.count >= 3
         if isLarge, cachedHidden[group] == nil { isLarge = try hasFewerBlocks(thanHalfOf: sum) }
         let isUnread = candidates[place].contains { unreadIDs.contains($0.id) && heeds($0, group) }
-        // Reactions from fast clocks stand before those that came later.
-        let mayHideUnread = !isUnread && list.count == depth && list.allSatisfy { $0.id.milliseconds > mark.time }
+        // Reactions from fast clocks stand before those that came later, and delayed ones behind read ones.
+        let mayHideUnread =
+          !isUnread && list.count == depth && list.allSatisfy { $0.id.milliseconds > mark.settledTime }
         guard isWhole || isLarge, !mayHideUnread else {
           deeper.append(entry)
           continue

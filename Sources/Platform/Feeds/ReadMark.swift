@@ -9,17 +9,21 @@ struct ReadMark {
   var time: Int64 = -1
   /// When the last `mark_read` arrived. Nil if that is unknown.
   var arrival: Int64?
-  /// The events that arrived after the mark but are dated before it, with their users. Mentions are not among them.
+  /// The events that arrived after the mark but are dated before it, with their users. Mentions are not among them,
+  /// and events with a brief delay only after `resolving`.
   var late: [EventID: UserID] = [:]
   /// Whether there were too many to load.
   var lacksLateEvents = false
+
+  /// An event that is dated after this time can be unread without being in `late`.
+  var settledTime: Int64 { arrival.map { min(time, $0 - Event.lateMilliseconds) } ?? time }
 
   func isUnread(_ id: EventID, stamp: Int64) -> Bool { min(id.milliseconds, stamp) > time || late[id] != nil }
   func isUnread(_ told: InboxView.Told) -> Bool { isUnread(told.id, stamp: told.reaction.stamp) }
 
   /// Skips the part of an inbox that is certainly read. Nil if only late mentions can be unread below `position`.
   func nextUnreadPosition(from position: EventID) -> EventID? {
-    if position.milliseconds > time { return position }
+    if position.milliseconds > settledTime { return position }
     // A late reaction's entry stands at the newest reaction of its half day.
     return late.keys.filter { $0 < position }.max().map { min(position, InboxView.endOfSlot($0)) }
   }
@@ -36,6 +40,19 @@ struct ReadMark {
   func lateEvents(among events: [PostID], in view: TimelineView) throws(DatabaseError) -> Set<PostID> {
     guard let arrival else { return [] }
     return try view.lateEvents(among: events.filter { $0.id.milliseconds <= time }, after: arrival)
+  }
+
+  /// A copy that is exact for these events, even if the mark overtook them on their way to the gateway.
+  func resolving(_ events: [PostID], in view: TimelineView) throws(DatabaseError) -> ReadMark {
+    var resolved: ReadMark = self
+    let doubtful: [PostID] = events.filter { $0.id.milliseconds > settledTime && $0.id.milliseconds <= time }
+    if doubtful.isEmpty { return self }
+    for event in try lateEvents(among: doubtful, in: view) { resolved.late[event.id] = event.author }
+    return resolved
+  }
+
+  fileprivate func resolving(reactions: [[InboxView.Told]], in view: TimelineView) throws(DatabaseError) -> ReadMark {
+    try resolving(reactions.joined().map { PostID(author: $0.reaction.user, id: $0.id) }, in: view)
   }
 }
 
@@ -66,6 +83,7 @@ extension Inbox {
 
   /// The unread reactions in these lists. A like, share or follow that repeats a read one is not among them.
   func unread(in groups: [Group], _ lists: [[InboxView.Told]]) throws(DatabaseError) -> Set<EventID> {
+    var mark: ReadMark = try self.mark.resolving(reactions: lists, in: feed.view)
     var unread: Set<EventID> = []
     var repeatable: [(group: Group, told: InboxView.Told)] = []
     for (group, list) in zip(groups, lists) {
@@ -75,7 +93,9 @@ extension Inbox {
       }
     }
     if repeatable.isEmpty { return unread }
-    let read = try rows.predecessors(of: repeatable, until: mark.time).map { list in
+    let predecessors: [[InboxView.Told]] = try rows.predecessors(of: repeatable, until: mark.time)
+    mark = try mark.resolving(reactions: predecessors, in: feed.view)
+    let read = predecessors.map { list in
       list.filter { !mark.isUnread($0) && feed.viewer.heeds($0.reaction) }.map(\.reaction)
     }
     // A follow after a removal is a new one.

@@ -34,8 +34,12 @@ public struct Reaction: Hashable, Sendable {
 }
 
 extension Event {
-  /// Whether its id is older than network latency explains, so that the results also store its arrival time.
-  package func isLate(arrival: Int64) -> Bool { self.arrival(timestamp: arrival) - id.milliseconds >= 500 }
+  /// Network latency explains a shorter delay between the time in an id and the event's arrival.
+  package static let lateMilliseconds: Int64 = 500
+
+  package func isLate(arrival: Int64) -> Bool {
+    self.arrival(timestamp: arrival) - id.milliseconds >= Self.lateMilliseconds
+  }
 }
 
 /// Who may reply in a thread, and since when.

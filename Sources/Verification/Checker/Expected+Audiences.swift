@@ -56,6 +56,9 @@ extension Expected {
       let recipient = notifying.contains(event.type) && !event.isImported ? "\(event.other)" : "NULL"
       rows.insert("\(event.user)|\(event.id)|\(event.isImported ? 1 : 0)|\(recipient)|\(event.arrival)")
     }
+    for event in living where event.arrival > event.time && !event.isLate && event.type != "accept_follower" {
+      if !event.isImported { rows.insert("\(event.user)|\(event.id)|2|NULL|\(event.arrival)") }
+    }
     return rows
   }
 

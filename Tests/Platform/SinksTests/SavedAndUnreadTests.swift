@@ -64,6 +64,24 @@ import Visibility
   }
 }
 
+@Test(arguments: Store.allCases) func anEventThatTheMarkOvertakesIsUnread(_ store: Store) throws {
+  let world = try World(store)
+  let post = try world.add(1, .post(text: "a"))
+  let actions: [Event.Action] = [.like(post), .comment(post, text: "b"), .follow(1), .post(text: "@1")]
+  for action in actions {
+    var seen: [Event] = users(3...20).map { world.event($0, action) }
+    let overtaken: Event = world.event(2, action)
+    let time: Int64 = world.now
+    for number in seen.indices { seen[number].id = EventID(milliseconds: time + 1, random: (0, UInt64(number))) }
+    try world.send(together: seen, at: time + 2)
+    try world.send(together: [world.event(1, .markRead(until: time + 1))], at: time + 498)
+    #expect(try world.reader.feeds.unread(of: 1).count == 0)
+    try world.send(together: [overtaken], at: time + 499)
+    #expect(try world.reader.feeds.unread(of: 1).count == 1)
+  }
+  #expect(try world.differences() == [])
+}
+
 @Test(arguments: Store.allCases) func aRepeatedRequestIsUnreadOnlyAfterADecline(_ store: Store) throws {
   let world = try World(store)
   try world.add(1, .lock)

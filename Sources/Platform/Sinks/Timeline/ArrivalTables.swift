@@ -6,12 +6,17 @@ import Visibility
 struct ArrivalTables {
   /// `mark_arrival` has each user's last `mark_read`. `arrival` has late events, acceptances, and imported follows;
   /// `recipient` is the user whom the event notifies, other than by a mention.
+  ///
+  /// An event with a shorter delay has `briefDelay` in `imported`, and no recipient. That keeps these frequent rows out
+  /// of the secondary indexes.
   static let all = [
     ResultTable("mark_arrival", ["user": .user, "time": .number], key: "user"),
     ResultTable(
       "arrival", ["user": .user, "id": .id, "imported": .number, "recipient": .user, "time": .number],
       optional: ["recipient"], key: "user, id, imported"),
   ]
+
+  private static let briefDelay: Int64 = 2
 
   static let indexes = """
     CREATE INDEX arrival_recipient ON arrival(recipient, time, id) WHERE recipient IS NOT NULL;
@@ -20,7 +25,8 @@ struct ArrivalTables {
     """
 
   /// An SQL expression for the arrival of the bond `b`. It is NULL if the bond was on time.
-  static let ofBond = "(SELECT min(a.time) FROM arrival a WHERE a.user = b.user AND a.id = b.id)"
+  static let ofBond: String =
+    "(SELECT min(a.time) FROM arrival a WHERE a.user = b.user AND a.id = b.id AND a.imported <> \(briefDelay))"
 
   private let insert: any RowWrite
   private let mark: any RowWrite
@@ -45,13 +51,14 @@ struct ArrivalTables {
       mark.bind(2, change.arrival)
       try mark.run()
     }
-    guard change.event.isLate(arrival: change.arrival) || change.event.type == .acceptFollower else { return }
     let event = change.event
+    let isIndexed: Bool = event.isLate(arrival: change.arrival) || event.type == .acceptFollower
+    guard isIndexed || !event.isImported && change.arrival > event.id.milliseconds else { return }
     guard event.user != .nobody, !event.isImported || event.type == .follow else { return }
     let notifies = Reaction(event, at: 0) != nil || event.type == .acceptFollower || event.sanction != nil
     insert.bind(keyOf: event.postID)
-    insert.bind(3, Int64(event.isImported ? 1 : 0))
-    if notifies, !event.isImported, let recipient = event.other {
+    insert.bind(3, isIndexed ? Int64(event.isImported ? 1 : 0) : Self.briefDelay)
+    if isIndexed, notifies, !event.isImported, let recipient = event.other {
       insert.bind(4, recipient)
     } else {
       insert.bindNull(4)
@@ -92,7 +99,7 @@ extension TimelineView {
     return try rows.all(sql, user, time, latest, EventID(atLeast: date + 1), count) { $0.entry(0) }
   }
 
-  /// Those of these events that were late, and arrived after `time`.
+  /// Those of these events that had any delay, and arrived after `time`.
   package func lateEvents(among events: [PostID], after time: Int64) throws(DatabaseError) -> Set<PostID> {
     let sql = "SELECT 1 FROM arrival WHERE user = ?1 AND id = ?2 AND time > ?3"
     return Set(try rows.own(sql, each: events, { [$0.author, $0.id, time] }, read: { event, _ in event }))

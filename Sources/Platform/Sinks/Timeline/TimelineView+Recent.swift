@@ -83,7 +83,7 @@ extension TimelineView {
     try rows.lookUp(sql, users.map { [$0] }, isOwn: true) { place, row in
       stamps[users[place]] = (0..<3).compactMap { row.optionalInteger($0) }.min()
     }
-    let firstLate = "SELECT a.id, a.time FROM arrival a WHERE user = ?1 AND imported = 0 ORDER BY id LIMIT 1"
+    let firstLate = "SELECT a.id, a.time FROM arrival a WHERE user = ?1 AND imported <> 1 ORDER BY id LIMIT 1"
     try rows.lookUp(firstLate, users.map { [$0] }, isOwn: true) { place, row in
       guard let id = row.eventID(0), let stamp = stamps[users[place]], id.milliseconds <= stamp else { return }
       stamps[users[place]] = max(stamp, row.integer(1) - RecordCheck.clockTolerance)
