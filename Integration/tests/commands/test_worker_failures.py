@@ -246,15 +246,24 @@ def test_a_redrive_skips_the_jobs_of_another_topic(queue):
 
 
 @pytest.mark.long
-def test_a_failed_job_waits_while_its_dead_letter_topic_is_compacted(queue):
+def test_only_a_tombstone_removes_failed_jobs_from_a_compacted_topic(start_cluster, tmp_path):
+    queue = Queue(start_cluster(brokers=1, properties=[*PROPERTIES, "log.cleaner.backoff.ms=100"]), tmp_path)
     dead_letters = queue.add_dead_letters(queue.name)
-    queue.cli("topics", "alter", dead_letters, "--config", "cleanup.policy=compact")
-    queue.cli("produce", queue.name, "--key", "ada", given="job")
-    ok(*queue.command("--exec", "exit 65", "-n", 1))
-    assert queue.cli("consume", dead_letters, "-e") == ""
-    until(lambda: "needs cleanup.policy=delete" in json.dumps(queue.cluster.status()), 60, "status names the cause")
-    queue.cli("topics", "alter", dead_letters, "--config", "cleanup.policy=delete")
-    queue.wait_for_dead_letters(1)
+    for setting in ("cleanup.policy=compact", "segment.ms=1", "min.cleanable.dirty.ratio=0"):
+        queue.cli("topics", "alter", dead_letters, "--config", setting)
+    queue.cli("produce", queue.name, "-K", ":", "-Z", given="ada:1\nada:2\nada:\nbob:3")
+    ok(*queue.command("--exec", "exit 65", "-n", 4))
+
+    def records():
+        return set(queue.cli("consume", dead_letters, "-e", "-K", ":").split())
+
+    def is_compacted():
+        queue.cli("produce", dead_letters, "-K", ":", "-Z", given="bob:")
+        return "bob:3" not in records()
+
+    until(lambda: "bob:3" in records(), 60, "the dead-letter records are written")
+    until(is_compacted, 120, "the tombstone removes its key")
+    assert records() == {"ada:1", "ada:2", "ada:", "bob:"}
 
 
 def test_a_deleted_script_stops_the_worker_and_uses_no_attempt(queue):

@@ -118,9 +118,6 @@ final class DeadLetters {
     guard cluster.image.setting(consent, ofTopic: name)?.flag == true else {
       throw Failure(reason: "the topic \(name) needs \(consent)=true")
     }
-    guard !cluster.logConfig(name).compacts else {
-      throw Failure(reason: "the topic \(name) needs cleanup.policy=delete, because compaction would drop failed jobs")
-    }
     let index = Int(key.partition.partition.rawValue) % topic.partitions.count
     guard let leader = cluster.liveLeader(of: topic.partitions[index]) else {
       throw Failure(reason: "\(name)-\(index) has no leader")

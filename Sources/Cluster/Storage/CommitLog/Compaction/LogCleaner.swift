@@ -213,13 +213,19 @@ public final class LogCleaner: @unchecked Sendable {
   private func noteKeys(_ batch: UnsafeRawBufferPointer) throws(RecordError) -> Bool {
     var records = try RecordIterator(batch: batch)
     while let record = try records.next() {
-      guard record.offset >= dirtyFrom, let key = record.key else { continue }
+      guard record.offset >= dirtyFrom, let key = record.key, !isDeadLetter(record) else { continue }
       guard keys.put(key, record.offset) else {
         end = record.offset
         return false
       }
     }
     return true
+  }
+
+  /// Different failed jobs can share a key. So a dead-letter record replaces no other, and is never a tombstone.
+  private func isDeadLetter(_ record: Record) -> Bool {
+    guard config.takesDeadLetters, let headers = try? record.headers() else { return false }
+    return headers.contains { $0.key.elementsEqual("__dlq.errors.topic".utf8) }
   }
 
   // MARK: New segments
@@ -350,7 +356,7 @@ public final class LogCleaner: @unchecked Sendable {
     while !isGone, let record = try records.next() {
       if record.offset < end {
         guard let key = record.key, keys.latest(key).map({ $0 <= record.offset }) ?? true else { continue }
-        if record.value == nil {
+        if record.value == nil, !isDeadLetter(record) {
           if let horizon, now >= horizon { continue }
           keepsTombstone = true
         }

@@ -36,6 +36,8 @@ public struct LogConfig: Equatable, Sendable {
   public var deletes = false
   /// Whether `cleanup.policy` contains `compact`.
   public var compacts = false
+  /// `errors.deadletterqueue.group.enable`.
+  var takesDeadLetters: Bool = false
   /// Whether `message.timestamp.type` is `LogAppendTime`.
   public var stampsAppendTime = false
   /// `flush.messages`: the log is synced when it has this many unsynced records.
@@ -78,6 +80,7 @@ public struct LogConfig: Equatable, Sendable {
     if let flag = value(TopicSettings.remoteStorageEnable)?.flag { isTiered = flag }
     if let flag = value(TopicSettings.remoteLogCopyDisable)?.flag { mayUpload = !flag }
     if let flag = value(TopicSettings.remoteLogDeleteOnDisable)?.flag { deletesWhenNotTiered = flag }
+    if let flag = value(TopicSettings.takesDeadLetters)?.flag { takesDeadLetters = flag }
     set(&localRetentionBytes, TopicSettings.localRetentionBytes)
     set(&localRetentionMs, TopicSettings.localRetentionMs)
     set(&deleteRetentionMs, TopicSettings.deleteRetentionMs)
