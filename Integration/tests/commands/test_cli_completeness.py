@@ -84,6 +84,21 @@ def test_a_group_skips_to_the_end_only_once(cli, topic):
     assert cli(*words).text == "new\n"
 
 
+@pytest.mark.parametrize("has_records", [False, True])
+def test_an_active_group_skips_to_the_end_only_once(cluster, cli, topic, has_records):
+    other = f"{topic}.other"
+    cluster.create_topic(other, 1, 1)
+    cli("produce", other, given="a")
+    if has_records:
+        cli("produce", topic, given="old\nold")
+    words = ["consume", topic, "-g", topic, "-o", "end", "-e", "--values"]
+    with started(cluster, "consume", other, "-g", topic, "--values", stdout=subprocess.PIPE) as member:
+        assert read(member.stdout.fileno(), 2) == b"a\n"
+        assert cli(*words).text == ""
+        cli("produce", topic, given="new")
+        assert cli(*words).text == "new\n"
+
+
 def test_a_reader_follows_added_partitions(cluster, cli, topic):
     cli("produce", topic, given="a")
     with started(cluster, "consume", topic, "-o", "start", "--values", stdout=subprocess.PIPE) as process:
@@ -112,6 +127,8 @@ def test_the_lag_names_partitions_without_a_committed_offset(cli, topic):
     cli("produce", topic, "-p", 1, given="a")
     text = cli("groups", "describe", topic).text
     assert "some partitions unknown" in text and f"{topic}-1" in text
+    described = json.loads(cli("groups", "describe", topic, "-o", "json").text)
+    assert described["uncommitted"] == [{"topic": topic, "partition": 1}] and len(described["offsets"]) == 1
 
 
 @pytest.mark.long
@@ -171,12 +188,17 @@ def test_produce_writes_everything_although_its_output_is_closed(cluster, cli, t
     assert cli("consume", topic, "-e", "--values").text == "a\na\n"
 
 
-def test_a_line_without_its_delimiter_does_not_join_the_next(cli, topic, tmp_path):
+def test_a_field_spans_lines_with_a_warning(cli, topic):
+    words = ["produce", topic, "-f", r"%v|%k\n", "-o", "%v;"]
+    assert "warning" not in cli(*words, given="a|1\n").error
+    ended = cli(*words, given="a|1\nb\nc|2\n")
+    assert ended.text == "a;b\nc;" and "record 2 lacks a delimiter" in ended.error
+
+
+def test_a_bad_line_says_how_many_records_were_written(cli, topic, tmp_path):
     (tmp_path / "good").write_text("a 1\n")
-    words = ["produce", topic, "-f", r"%k %v\n", "-o", "%k"]
-    ended = cli(*words, tmp_path / "good", "-", given="b\nc 3\n", may_fail=True)
-    assert ended.code == 1 and "the line has no" in ended.error and "Stopped after 1 record" in ended.error
-    assert cli(*words, "--binary", given="b\nc 3\n").text == "b\nc"
+    ended = cli("produce", topic, "-f", r"%k %v\n", tmp_path / "good", "-", given="b\n", may_fail=True)
+    assert ended.code == 1 and "Stopped after 1 record" in ended.error
 
 
 def test_headers_keep_their_values(cli, topic):

@@ -28,8 +28,8 @@ public struct RecordReader: Sendable {
   }
 
   private var isLineWithKey = false
-  /// Whether a line that lacks a field's delimiter is an error. Otherwise the field continues in the next line.
-  package var keepsFieldsInLine = false
+  /// The number of the first record with a field that continues in the next line, because its line lacks the delimiter.
+  package private(set) var firstJoinedRecord: Int?
 
   public mutating func add(_ bytes: some Sequence<UInt8>) { buffer += bytes }
   public mutating func end() { isAtEnd = true }
@@ -57,6 +57,7 @@ public struct RecordReader: Sendable {
     guard cursor.position > start else { throw failure("the format reads nothing from the input") }
     start = cursor.position
     count += 1
+    if cursor.hasJoinedLines, firstJoinedRecord == nil { firstJoinedRecord = count }
     return record
   }
 
@@ -75,6 +76,7 @@ public struct RecordReader: Sendable {
     var valueLength: Int64?
     var topicLength: Int64?
     var headerCount: Int64?
+    var hasJoinedLines: Bool = false
   }
 
   private func keyedLine(into record: inout RecordFields, _ cursor: inout Cursor) throws(Halt) {
@@ -153,10 +155,7 @@ public struct RecordReader: Sendable {
       guard let found = find(delimiter, from: from) ?? (isAtEnd && mayEndHere ? buffer.count : nil) else {
         throw .needsMore
       }
-      if keepsFieldsInLine, !delimiter.contains(0x0A), buffer[from..<found].contains(0x0A) {
-        throw .wrong(
-          "the line has no “\(String(decoding: delimiter, as: UTF8.self))”. If fields span lines, add --binary")
-      }
+      if !delimiter.contains(0x0A), buffer[from..<found].contains(0x0A) { cursor.hasJoinedLines = true }
       end = found
     } else {
       guard isAtEnd else { throw .needsMore }

@@ -78,12 +78,12 @@ enum ConsumerGroups {
       do throws(BrokerError) { group = try await admin.group(name, timeout: SharedOptions.patience(arguments)) } catch {
         throw await explained(error, group: name, admin, arguments)
       }
+      let missing = group.isShareGroup ? group.partitionsWithoutStart : await uncommitted(group, admin, arguments)
       if arguments[SharedOptions.output] == "json" {
-        Terminal.print(json(group).text())
+        Terminal.print(json(group, missing).text())
       } else {
         if name != arguments.positionals.first { Terminal.print("") }
-        Terminal.print(
-          group.isShareGroup ? ShareGroupText.text(group) : text(group, await uncommitted(group, admin, arguments)))
+        Terminal.print(group.isShareGroup ? ShareGroupText.text(group) : text(group, missing))
       }
     }
     return .success
@@ -183,7 +183,12 @@ enum ConsumerGroups {
     return lines.joined(separator: "\n")
   }
 
-  private static func json(_ group: GroupDescription) -> JSON {
+  private static func json(_ partitions: [TopicPartition]) -> JSON {
+    .array(partitions.map { ["topic": .string($0.topic), "partition": .integer(Int($0.partition.rawValue))] })
+  }
+
+  /// `uncommitted` is a field of its own, because scripts add up the numbers in a consumer group's `offsets`.
+  private static func json(_ group: GroupDescription, _ uncommitted: [TopicPartition]?) -> JSON {
     [
       "id": .string(group.id), "state": .string(group.state), "coordinator": .integer(Int(group.coordinator)),
       "type": .string(group.type), "assignor": group.assignor.json,
@@ -192,10 +197,7 @@ enum ConsumerGroups {
           [
             "id": .string(member.id), "instance_id": member.instanceID.json,
             "client_id": .string(member.clientID), "host": .string(member.host), "type": .string(member.type),
-            "partitions": .array(
-              member.partitions.map {
-                ["topic": .string($0.topic), "partition": .integer(Int($0.partition.rawValue))]
-              }),
+            "partitions": json(member.partitions),
           ]
         }),
       "offsets": .array(
@@ -209,6 +211,7 @@ enum ConsumerGroups {
           + group.partitionsWithoutStart.map {
             ["topic": $0.topic.json, "partition": $0.partition.rawValue.json, "committed": .null, "end": .null, "lag": .null]
           }),
+      "uncommitted": uncommitted.map { json($0) } ?? JSON.null,
     ]
   }
 }

@@ -162,39 +162,12 @@ enum Consume {
     } else if var existing = try? await RangeReader(arguments) {
       try await waitForTransactions(&existing, isCopy: false, arguments)
     }
-    var fromStart = true
-    if range == OffsetRange(from: .end) { fromStart = try await commitMissingOffsets(&reader, arguments) }
+    var start = GroupStart(arguments)
+    if range == OffsetRange(from: .end) { try await start.commitEnds(of: &reader) }
     let loop = GroupLoop(
       servers: try SharedOptions.servers(arguments), topic: arguments.positionals[0], group: arguments[group],
-      fromStart: fromStart, stopsAtEnd: arguments[exitAtEnd], printer: printer)
+      start: start, stopsAtEnd: arguments[exitAtEnd], printer: printer)
     try await loop.run()
-  }
-
-  /// Commits the end of each partition in which the group has no offset. librdkafka's `latest` would skip records again
-  /// at each start until it has printed one, in added partitions, and after retention has passed the group.
-  ///
-  /// - Returns: false if offsets are still missing, because the group has members.
-  private static func commitMissingOffsets(_ reader: inout TopicReader, _ arguments: Arguments) async throws -> Bool {
-    let (name, topic) = (arguments[group], reader.topic)
-    var retries = try await AdminRetries(arguments)
-    var committed: [Int32] = []
-    do {
-      committed = try await retries.run { try await $0.group(name) }.positions
-        .filter { $0.topic == topic.name }.map(\.partition)
-    } catch BrokerError.refused(.groupIdNotFound, _) {}
-    var ends: [(partition: TopicPartition, offset: Int64)] = []
-    for id in topic.partitions.map(\.id) where !committed.contains(id) {
-      ends.append((TopicPartition(topic.name, PartitionID(id)), try await reader.offset(of: id, at: .latest) ?? 0))
-    }
-    do {
-      if !ends.isEmpty { try await retries.run { try await $0.commitOffsets(of: name, ends) } }
-      return true
-    } catch BrokerError.refused(let code, _) where [.unknownMemberId, .rebalanceInProgress].contains(code) {
-      Terminal.printError(
-        "warning: group \(name) has members, so its start offsets cannot be stored. In a partition without a "
-          + "committed offset, each rebalance skips to the end")
-      return false
-    }
   }
 
   /// Prints records until the wanted number is reached.

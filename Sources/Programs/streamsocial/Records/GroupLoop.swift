@@ -9,7 +9,7 @@ struct GroupLoop: Sendable {
   let servers: String
   let topic: String
   let group: String
-  var fromStart: Bool
+  var start: GroupStart
   let stopsAtEnd: Bool
   var printer: Consume.Printer
 
@@ -20,7 +20,7 @@ struct GroupLoop: Sendable {
       Terminal.printError("streamsocial: \(topic) was deleted; waiting until it is created again")
       guard await waitForTopic(until: shared) else { return }
       loop.printer = printer
-      loop.fromStart = true
+      loop.start.forgetEnds()
     }
   }
 
@@ -36,10 +36,11 @@ struct GroupLoop: Sendable {
   /// Nil when the command is done. If the topic was deleted, returns the printer for the next topic of this name.
   private func read(until stop: Flag) throws -> Consume.Printer? {
     let consumer = try Consumer(
-      bootstrapServers: servers, topics: [topic], group: group, from: fromStart ? .earliest : .latest,
+      bootstrapServers: servers, topics: [topic], group: group, from: .earliest,
       settings: [ClientSetting("client.id", "streamsocial-consume")])
     defer { consumer.close() }
     var printer = printer
+    var start = start
     var lastTrouble = ""
     /// Partitions that were read to their end.
     var ended: Set<Int32> = []
@@ -54,9 +55,11 @@ struct GroupLoop: Sendable {
       switch event {
       case .record(let record):
         ended.remove(record.partition)
+        if try start.skips(record, consumer) { continue }
         let text = printer.text(of: [Self.fields(record)])
         guard try output.write(text, of: record), printer.left > 0 else { break reading }
       case .end(_, let partition):
+        try start.storeEnd(of: partition, consumer)
         ended.insert(partition)
         let assignment = consumer.assignment
         if stopsAtEnd, !assignment.isEmpty, assignment.allSatisfy({ ended.contains($0.partition) }) { break reading }

@@ -161,9 +161,7 @@ enum Produce {
         } else if arguments[raw] || arguments[format] != "json" {
           let parsed = try RecordFormat(parsing: arguments[raw] ? "%v\\n" : arguments[format])
           if !parsed.isLines { lines = nil }
-          var reader = try RecordReader(parsed)
-          reader.keepsFieldsInLine = lines != nil
-          splitter = .text(reader)
+          splitter = .text(try RecordReader(parsed))
         } else {
           splitter = .json(JSONLines(isText: !arguments[binary]))
         }
@@ -193,7 +191,13 @@ enum Produce {
       case .text(var reader):
         if chunk.isEmpty { reader.end() } else { reader.add(chunk) }
         var records: [RecordFields] = []
+        let earlier = reader.count
         while let record = try reader.next() { records.append(record) }
+        if lines != nil, let number = reader.firstJoinedRecord, number > earlier {
+          Terminal.printError(
+            "warning: a line of record \(number) lacks a delimiter of --format, so its field continues in the next "
+              + "line. If each line is a record, use --key-delimiter")
+        }
         splitter = .text(reader)
         return records
       }
