@@ -100,19 +100,70 @@ def test_the_rows_of_a_copied_export_show_its_age(start_cluster):
     def deletes(*flags, **tables):
         report = load(directory, "--dry-run", "--allow-partial", *flags, **tables)
         found = bool({"delete", "account_deleted"} & set(report["types"]))
-        assert found != ("--allow-delete" in str(report["rejections"])), report
+        assert found != ("--allow-outdated" in str(report["rejections"])), report
         return found
 
     old_copy = posts.format("trash,") + "9,1,hello,2021-01-05,published,\n"
     assert not deletes(posts=old_copy)
-    assert not deletes(posts=posts.format("draft,") + second)
+    assert deletes(posts=posts.format("draft,") + second)
     assert not deletes(users=users.format("t"))
-    assert deletes("--allow-delete", posts=old_copy)
+    assert deletes("--allow-outdated", posts=old_copy)
     assert deletes(posts=posts.format("trash,"))
     assert deletes(posts=posts.format("trash,") + second)
     assert deletes(posts=posts.format("published,2021-06-01"))
     assert deletes(posts=posts.format("draft,") + second + third)
     assert deletes(users=users.format("t") + joined)
+
+
+def test_a_copy_of_an_imported_export_keeps_its_age(start_cluster):
+    directory = start_cluster(brokers=1).directory
+    posts = "id,user_id,text,created_at,status\n1,1,{},2021-03-05,published\n2,1,essay,2021-03-06,{}\n"
+    older = {"users": "id,bio\n1,my address\n", "posts": posts.format("door code", "trash")}
+    load(directory, "--no-wait", age=1200, **older)
+    load(directory, "--no-wait", age=600, users="id,bio\n1,\n", posts=posts.format("ring", "published"))
+    saved_again = {name: text.replace("\n", "\r\n") for name, text in older.items()}
+    for copy in (older, saved_again):
+        assert not load(directory, "--no-wait", **copy)["types"]
+    assert {"edit", "delete", "profile"} <= set(load(directory, "--dry-run", "--allow-outdated", **older)["types"])
+
+
+def test_row_times_tell_an_old_export_from_corrections(start_cluster):
+    directory = start_cluster(brokers=1).directory
+
+    def posts(days, text, updated="", status="published"):
+        rows = [f"{day},1,{text},2021-03-0{day},{updated},{status if day == 5 else 'published'}\n" for day in days]
+        return "id,user_id,text,created_at,updated_at,status\n" + "".join(rows)
+
+    def changes(days, updated=""):
+        return set(load(directory, "--dry-run", posts=posts(days, "other", updated, "trash"))["types"]) - {"post"}
+
+    load(directory, "--no-wait", age=600, posts=posts(range(1, 8), "text", "2021-05-01"))
+    assert not changes(range(1, 7)) and not changes(range(1, 8), "2021-04-01")
+    assert changes(range(1, 8)) == changes([5, 6]) == changes(range(1, 7), "2021-06-01") == {"edit", "delete"}
+
+
+def test_an_older_export_accepts_no_follower_whom_a_newer_one_refuses(start_cluster):
+    directory = start_cluster(brokers=1).directory
+
+    def accepts(flag, code, age, newest="2021-04-01"):
+        follows = f"user_id,target_id,created_at,status\n2,1,2021-03-05,{code}\n1,2,{newest},1\n"
+        users = "id,is_private\n1,t\n2,f\n"
+        report = load(directory, flag, "--public", "status=1", age=age, users=users, follows=follows)
+        return "accept_follower" in report["types"]
+
+    assert not accepts("--no-wait", 2, age=600)
+    assert not accepts("--dry-run", 1, age=1200)
+    assert not accepts("--dry-run", 1, age=0, newest="2021-03-20")
+    assert accepts("--dry-run", 1, age=0)
+
+
+@pytest.mark.parametrize("form", ["{}", "usr_{}", "0190b5a2-7c3e-4abc-8def-0123456789a{}"])
+def test_an_unknown_handle_does_not_pass_as_an_id(tmp_path, form):
+    known, unknown = form.format(1), form.format(2)
+    for name in ("sam", unknown):
+        for table in ({"blocks": f"user_id,target_id\n{known},{name}\n"}, {"posts": BY_HANDLE.format(name)}):
+            report = load(tmp_path, "--dry-run", "--allow-partial", users=f"id,is_private\n{known},t\n", **table)
+            assert ["a handle" in str(question) for question in report["questions"]] == [True] * (name == "sam")
 
 
 def test_a_reused_handle_means_its_owner_in_the_same_export(start_cluster):
@@ -170,7 +221,7 @@ def test_an_older_export_deletes_nothing_that_a_newer_one_has_published(start_cl
     machine.verify()
     assert gateway.get("/v1/posts/1")["post"]["text"] == "essay"
     assert loses_ledger or gateway.get("/v1/users/1")["user"]["bio"] is None
-    assert "delete" in load(directory, "--allow-delete", **older)["types"]
+    assert "delete" in load(directory, "--allow-outdated", **older)["types"]
 
 
 @pytest.mark.long

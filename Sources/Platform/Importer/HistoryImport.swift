@@ -31,7 +31,7 @@ public final class HistoryImport {
       if file.sparedLines.contains(line) {
         rejection.isHidden = false
         rejection.reason += ". It is not deleted, because a newer export may have published it. "
-        rejection.reason += "If this is the newest, add --allow-delete"
+        rejection.reason += ExportAge.advice
       }
       rejections.append(rejection)
     }
@@ -155,12 +155,13 @@ public final class HistoryImport {
     }
     let undone = try UndoneBonds(ledger.file)
     if options.removesMissingFollowers { try ledger.missingFollowers.remove(through: undone) }
-    let edits = try LaterEdits(ledger, options.platform)
+    let age = try ExportAge(files, ledger, options)
+    let edits = try LaterEdits(ledger, age, options.platform)
     self.edits = edits
     // A user's events stay in their order. So all that hides comes first, and a lock ends last.
     addStep(writing: ledger.privateUsers.nextLocks)
     if try ledger.knows("imported") {
-      let withdrawal = try Withdrawal(files, ledger, options)
+      let withdrawal = try Withdrawal(files, ledger, age, options)
       for file in files where file.hasMarks {
         addStep(reading: file, namesMistakes: false) { row, line, output in
           guard let event = try withdrawal.undo(row, line: line, in: file), try !undone.add(event) else { return }
@@ -170,7 +171,7 @@ public final class HistoryImport {
       addStep(writing: withdrawal.nextDeletions)
     }
     addStep(writing: ledger.hiddenUsers.nextEvents)
-    let conversion = try Conversion(files, ledger, undone, edits)
+    let conversion = try Conversion(files, ledger, age, undone, edits)
     for (number, file) in files.enumerated() {
       addStep(reading: file, namesMistakes: true) { try conversion.convert($0, file: number, line: $1, into: &$2) }
     }

@@ -6,6 +6,11 @@ final class ImportFile {
   let columns: FileColumns
   /// When its rows were exported, as far as the file's own time tells. Unix milliseconds.
   let exported: Int64
+  /// The same, but a copy of files that were imported before has the time of its original.
+  var firstExported: Int64
+  private(set) var digest = FileDigest()
+  /// The forms of the ids that its users and authors have.
+  private(set) var idForms: Set<IDForm> = []
   private var layout: Layout
   private var times: TimeReader
   private(set) var isJSON = false
@@ -37,6 +42,7 @@ final class ImportFile {
     self.times = times
     columns = FileColumns(source.name, options)
     exported = min(source.modified ?? .max, options.now)
+    firstExported = exported
   }
 
   func reader() -> RowReader { RowReader(source, columns, layout) }
@@ -101,6 +107,7 @@ final class ImportFile {
   private func read(_ ledger: Ledger) throws -> (FileSurvey, RowReader) {
     var survey = FileSurvey(source.name, columns)
     let reader = reader()
+    digest = FileDigest()
     var last: Result<[Field], Mistake>?
     while let rows = try reader.next() {
       isJSON = reader.evidence.isJSON
@@ -110,6 +117,7 @@ final class ImportFile {
           var fields = try found.get()
           let row = try columns.row(&fields)
           survey.add(row, fields, line: line)
+          digest.add(row, fields)
           try learn(from: row, fields, ledger)
         } catch let mistake as Mistake { survey.addBroken(line: line, mistake) }
       }
@@ -147,6 +155,11 @@ final class ImportFile {
     if let type = row.type { types.insert(type) }
     try checkProtection(row)
     if !mayNameHandles { mayNameHandles = !Handles.candidates(in: row).isEmpty }
+    if row.type == .profile || row.type?.publishes == true && row[.user] != nil && !row.mayBeHandle(.user),
+      let user = try? Draft.actor(of: row)
+    {
+      idForms.insert(IDForm(user.description))
+    }
     // A time that begins with its year says nothing about the order of day and month.
     if let time = Draft.time(of: row), !time.utf8.prefix(4).allSatisfy({ (48...57).contains($0) }) {
       _ = try? times.milliseconds(time)
@@ -245,6 +258,13 @@ final class ImportFile {
     // A reader learns the order of day and month from what it reads.
     var reader = times
     return try? reader.milliseconds(mark.value)
+  }
+
+  /// Unix milliseconds. Nil unless the digest has a time in the past.
+  var lastChange: Int64? {
+    var reader = times
+    guard !digest.lastChange.isEmpty, let time = try? reader.milliseconds(digest.lastChange) else { return nil }
+    return time > 0 && time <= columns.options.now ? time : nil
   }
 
   func requirePast(_ time: Int64) throws(Mistake) {

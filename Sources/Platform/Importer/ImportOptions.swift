@@ -44,8 +44,8 @@ public struct ImportOptions: Sendable {
   package var allowsPartial = false
   /// Whether the files may unlock or unsuspend an account that an earlier import has hidden.
   package var allowsPublishing = false
-  /// Whether the files may delete what a newer export may have published.
-  package var allowsDeleting = false
+  /// Whether the files may delete, edit and accept followers although a newer export may have been imported.
+  package var allowsOutdated = false
   /// Whether an imported follower of a private account is removed if the files no longer have the follow.
   package var removesMissingFollowers = false
   /// Whether the app has lifted the blocks of earlier imports that the files no longer have.

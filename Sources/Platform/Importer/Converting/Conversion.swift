@@ -15,6 +15,7 @@ final class Conversion {
   private let ledger: Ledger
   private let waiting: WaitingRows
   private let profiles: ProfileParts
+  private let refusedFollows: RefusedFollows
   private let undone: UndoneBonds
   private let edits: LaterEdits
   private var changedRows: ChangedRows
@@ -24,7 +25,7 @@ final class Conversion {
   /// Nil until it is needed.
   private var idsOverlap: Bool?
 
-  init(_ files: [ImportFile], _ ledger: Ledger, _ undone: UndoneBonds, _ edits: LaterEdits) throws {
+  init(_ files: [ImportFile], _ ledger: Ledger, _ age: ExportAge, _ undone: UndoneBonds, _ edits: LaterEdits) throws {
     self.files = files
     self.ledger = ledger
     self.undone = undone
@@ -32,7 +33,8 @@ final class Conversion {
     changedRows = ChangedRows(ledger.file, edits)
     waiting = try WaitingRows(ledger.file)
     lacksHiddenUsers = try ledger.knows("inherited")
-    profiles = try ProfileParts(ledger)
+    profiles = try ProfileParts(ledger, age)
+    refusedFollows = try RefusedFollows(files, ledger, age)
   }
 
   /// Call it after the last file, until it returns false.
@@ -57,6 +59,7 @@ final class Conversion {
     do {
       if round == .files { try ledger.handles.replace(in: &row) }
       if let event = try reservation(row, in: file) { output.add([event]) }
+      try refusedFollows.examine(row, in: file)
       let draft = try publicDraft(row, in: file)
       let id = try id(of: draft, row, in: file)
       var about: PostID?
@@ -246,7 +249,7 @@ final class Conversion {
   {
     var event = try draft.event(id, about: about)
     if case .profile(let given) = event.action {
-      guard let parts = try profiles.parts(given, of: event, row, exported: file.exported) else { return nil }
+      guard let parts = try profiles.parts(given, of: event, row, in: file) else { return nil }
       event.action = .profile(parts)
     }
     let value = event.json

@@ -40,15 +40,15 @@ final class Handles {
     }
   }
 
-  /// Whether a supposed id is another user's handle, and the id in no user's row. Call it after all users were added.
-  func isOnlyHandle(_ id: UserID) throws -> Bool {
-    guard let user = try owner(of: id.description)?.user, user != id.description else { return false }
+  /// The user who has a supposed id as a handle, unless it is the id in a user's row. Call it after all were added.
+  func owner(ofSupposedID id: UserID) throws -> UserID? {
+    guard let user = try owner(of: id.description)?.user, user != id.description else { return nil }
     let sql: StaticString = """
       SELECT 1 FROM newly_described WHERE user = ?1
       UNION ALL SELECT 1 FROM profile_content WHERE row > ?1 || char(9) AND row < ?1 || char(10)
       UNION ALL SELECT 1 FROM user WHERE id = ?1
       """
-    return try !file.has(sql, id.description)
+    return try file.has(sql, id.description) ? nil : UserID(user)
   }
 
   /// The fields that may be handles.

@@ -16,10 +16,12 @@ final class LaterEdits {
 
   private let file: LedgerFile
   private let platform: PlatformState
+  private let age: ExportAge
   private let isRepeated: Bool
   private var candidates: [Candidate] = []
 
-  init(_ ledger: Ledger, _ platform: PlatformState) throws {
+  init(_ ledger: Ledger, _ age: ExportAge, _ platform: PlatformState) throws {
+    self.age = age
     self.platform = platform
     file = ledger.file
     isRepeated = try ledger.knows("imported")
@@ -40,11 +42,14 @@ final class LaterEdits {
 
   /// Throws if a newer file has given the post other content.
   func requireCurrent(_ post: Event, from source: ImportFile) throws {
-    let newer: StaticString = "SELECT 1 FROM content WHERE app_id = ?1 AND id = ?2 AND hash <> ?3 AND exported > ?4"
-    guard isRepeated, try run(newer, post, source) else { return }
-    throw Mistake(
-      "a newer file has given it another text or other attachments, which stay. "
-        + "If this file is the newer export, renew its time with `touch`, and import it again")
+    guard isRepeated else { return }
+    let sql: StaticString = "SELECT exported FROM content WHERE app_id = ? AND id = ? AND hash <> ?"
+    let hash = Int64(bitPattern: Self.hash(of: post))
+    guard
+      let other = try file.run(sql, Self.name(of: post), post.postID.description, number: hash).flatMap({ Int64($0) }),
+      try age.isOlder(source, than: other)
+    else { return }
+    throw Mistake("a newer file has given it another text or other attachments, which stay. " + ExportAge.advice)
   }
 
   /// Whether the platform has the event's post, and would keep its content.
@@ -55,16 +60,15 @@ final class LaterEdits {
     return Self.edit(for: candidate, stored: stored) == nil
   }
 
-  /// Runs a statement with the four columns of `content`. Returns whether it has found a row.
-  @discardableResult
-  private func run(_ sql: StaticString, _ post: Event, _ source: ImportFile) throws -> Bool {
+  /// Runs a statement with the four columns of `content`.
+  private func run(_ sql: StaticString, _ post: Event, _ source: ImportFile) throws {
     let statement = try file.statement(sql)
     defer { statement.reset() }
     statement.bind(1, Self.name(of: post))
     statement.bind(2, post.postID.description)
     statement.bind(3, Int64(bitPattern: Self.hash(of: post)))
-    statement.bind(4, source.exported)
-    return try statement.step()
+    statement.bind(4, source.firstExported)
+    _ = try statement.step()
   }
 
   /// The app's id. A post without one is filed under its parent, after a space, with which no id begins.

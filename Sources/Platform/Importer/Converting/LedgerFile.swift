@@ -29,6 +29,8 @@ final class LedgerFile {
     "content": "app_id TEXT, id TEXT, hash INTEGER NOT NULL, exported INTEGER NOT NULL, PRIMARY KEY (app_id, id)",
     "block": "user TEXT, target TEXT, PRIMARY KEY (user, target)",
     "source_columns": "name TEXT, type TEXT, list TEXT, PRIMARY KEY (name, type, list)",
+    "export_file": "hash TEXT, types TEXT, exported INTEGER, changed INTEGER, PRIMARY KEY (hash, types, exported)",
+    "refused_follow": "pair TEXT, time INTEGER, exported INTEGER NOT NULL, PRIMARY KEY (pair, time)",
     "fact": "text TEXT PRIMARY KEY",
   ]
 

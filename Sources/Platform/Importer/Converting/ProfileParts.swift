@@ -12,11 +12,13 @@ struct ProfileParts {
   ]
 
   private let file: LedgerFile
+  private let age: ExportAge
   private let isRepeated: Bool
   /// Whether imports have stored names that the ledger does not know.
   private let lacksNames: Bool
 
-  init(_ ledger: Ledger) throws {
+  init(_ ledger: Ledger, _ age: ExportAge) throws {
+    self.age = age
     file = ledger.file
     isRepeated = try ledger.knows("imported")
     lacksNames = try ledger.file.lacksUnnamedPosts || ledger.knows("inherited")
@@ -30,13 +32,13 @@ struct ProfileParts {
   }
 
   /// The parts for the row's event. Nil if it needs none.
-  func parts(_ given: [ProfileField: String], of event: Event, _ row: Row, exported: Int64) throws
+  func parts(_ given: [ProfileField: String], of event: Event, _ row: Row, in source: ImportFile) throws
     -> [ProfileField: String]?
   {
     let user = event.user.description
     let filled = Self.bits { given[$0.field] != nil }
     let key = "\(user)\t\(event.id)\t\(Self.bits { row.has($0.column) })\(row.has(.handle) ? "h" : "")"
-    try recordVersion(given, key: key, exported: exported)
+    try recordVersion(given, key: key, in: source)
     var parts = given
     if isRepeated {
       let living = try file.run("SELECT parts FROM newly_described WHERE user = ?", user).flatMap { Int64($0) } ?? 0
@@ -54,21 +56,21 @@ struct ProfileParts {
   }
 
   /// Throws if a newer file had other values in the same row. The user may have removed the older ones.
-  private func recordVersion(_ given: [ProfileField: String], key: String, exported: Int64) throws {
+  private func recordVersion(_ given: [ProfileField: String], key: String, in source: ImportFile) throws {
     var hash = ContentHash()
     for field in ProfileField.allCases {
       hash.add((given[field] ?? "").utf8)
       hash.add(0xff)
     }
+    let version = String(hash.value, radix: 36)
+    let differing: StaticString = "SELECT exported FROM profile_content WHERE row = ? AND hash <> ?"
+    if let other = try file.run(differing, key, version).flatMap({ Int64($0) }), try age.isOlder(source, than: other) {
+      throw Mistake("a newer file has given the user another profile, which stays. " + ExportAge.advice)
+    }
     let sql: StaticString = """
-      INSERT INTO profile_content VALUES (?1, ?2, ?3)
-      ON CONFLICT DO UPDATE SET hash = ?2, exported = max(exported, ?3) WHERE hash = ?2 OR exported <= ?3
+      INSERT INTO profile_content VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET hash = ?2, exported = max(exported, ?3)
       """
-    try file.run(sql, key, String(hash.value, radix: 36), number: exported)
-    guard file.changes == 0 else { return }
-    throw Mistake(
-      "a newer file has given the user another profile, which stays. "
-        + "If this file is the newer export, renew its time with `touch`, and import it again")
+    try file.run(sql, key, version, number: source.firstExported)
   }
 
   private static func bits(_ isSet: ((field: ProfileField, column: Column)) -> Bool) -> Int64 {

@@ -1,18 +1,23 @@
 import Social
 
-/// How an export's newest post or user compares with the newest one of earlier imports. Unlike a file's modification
-/// time, this does not change when the file is copied.
-enum RowRecency {
-  case older, unknown, newer
+/// How an export's posts and users compare with those of earlier imports. Unlike a file's modification time, this does
+/// not change when the file is copied.
+struct RowRecency {
+  /// The latest time at which one of them was created, changed or deleted.
+  let newest: Int64
+  /// Whether it has most of the imported rows up to that time. A list of corrections or deletions does not.
+  let isSnapshot: Bool
+  /// Whether it is a snapshot that lacks later imported rows.
+  let endsEarlier: Bool
 
-  /// Reads the files again. Call it before their rows are converted.
+  /// Reads the files again.
   init(of files: [ImportFile], _ ledger: Ledger, now: Int64) throws {
     let compared: Set<EventType> = [.post, .comment, .share, .profile]
     let lacksHistory = try ledger.knows("inherited")
     var tables: Set<Table> = []
-    var newest: Int64 = 0
-    // A hidden row may be scheduled, so its time does not prove that the export is newer.
-    var newestPublic: Int64 = 0
+    var newest: Int64 = files.compactMap(\.lastChange).max() ?? 0
+    var rows: Int = 0
+    var hasPublicRow: Bool = false
     for file in files where !file.types.isDisjoint(with: compared) {
       try file.eachRow { row, _ in
         guard let type = row.type, compared.contains(type), let time = try? file.time(of: row), time <= now else {
@@ -26,32 +31,41 @@ enum RowRecency {
           if own == nil || row[.shared] != nil || lacksHistory { tables.insert(.unnamed) }
         }
         newest = max(newest, time, file.deletionTime(of: row) ?? 0)
-        if row.mark == nil { newestPublic = max(newestPublic, time) }
+        rows += 1
+        if row.mark == nil { hasPublicRow = true }
       }
     }
-    // Without a public row, it is a list of deletions and not an export.
-    guard newestPublic > 0, let imported = try tables.compactMap({ try $0.newestTime(in: ledger.file) }).max() else {
-      self = .unknown
-      return
-    }
-    self = newest < imported ? .older : newestPublic > imported ? .newer : .unknown
+    let later = try tables.reduce(0) { try $0 + $1.count(after: newest, in: ledger.file) }
+    let all = try tables.reduce(0) { try $0 + $1.count(after: -1, in: ledger.file) }
+    self.newest = newest
+    isSnapshot = hasPublicRow && rows > 1 && rows * 2 > all - later
+    endsEarlier = isSnapshot && later > 0
   }
+
+  /// An event id has 36 characters, and sorts by its time. Those after `time` are not below this text.
+  static func firstID(after time: Int64) -> String { EventID(milliseconds: time + 1, random: (0, 0)).description }
 
   /// Where the ledger keeps a kind of row. Only the kinds that the export has are compared.
   private enum Table: Hashable {
     case users, unnamed
     case named(Ledger.Kind)
 
-    /// An event id has 36 characters, and sorts by its time.
-    func newestTime(in file: LedgerFile) throws -> Int64? {
-      let id: String? =
+    func count(after time: Int64, in file: LedgerFile) throws -> Int {
+      let first = RowRecency.firstID(after: time)
+      let users: StaticString = """
+        SELECT count(DISTINCT substr(row, 1, instr(row, char(9)))) FROM profile_content
+        WHERE substr(row, instr(row, char(9)) + 1, 36) >= ?
+        """
+      let count: String? =
         switch self {
-        case .users: try file.run("SELECT max(substr(row, instr(row, char(9)) + 1, 36)) FROM profile_content")
-        case .unnamed: try file.run("SELECT max(substr(id, -36)) FROM unnamed")
+        case .users: try file.run(users, first)
+        case .unnamed: try file.run("SELECT count(DISTINCT id) FROM unnamed WHERE substr(id, -36) >= ?", first)
         case .named(let kind):
-          try file.run("SELECT max(substr(id, -36)) FROM post WHERE kind = ?", number: kind.rawValue)
+          try file.run(
+            "SELECT count(*) FROM post WHERE substr(id, -36) >= ? AND kind = ? AND id NOT IN deleted", first,
+            number: kind.rawValue)
         }
-      return id.flatMap { EventID($0) }.flatMap { $0.milliseconds > 0 ? $0.milliseconds : nil }
+      return count.flatMap { Int($0) } ?? 0
     }
   }
 }

@@ -10,11 +10,11 @@ final class Withdrawal {
   private let age: ExportAge
   private var hasCollected = false
 
-  init(_ files: [ImportFile], _ ledger: Ledger, _ options: ImportOptions) throws {
+  init(_ files: [ImportFile], _ ledger: Ledger, _ age: ExportAge, _ options: ImportOptions) throws {
     self.ledger = ledger
     now = options.now
     platform = options.platform
-    age = try ExportAge(files, ledger, options)
+    self.age = age
     try ledger.file.run("CREATE TEMP TABLE leaving_user(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try ledger.file.run("CREATE TEMP TABLE leaving_post(id TEXT PRIMARY KEY) WITHOUT ROWID")
     try ledger.file.run("CREATE TEMP TABLE admitted(guest TEXT, owner TEXT, PRIMARY KEY (guest, owner)) WITHOUT ROWID")

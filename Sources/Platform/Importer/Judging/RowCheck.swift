@@ -7,10 +7,8 @@ struct RowCheck {
   let ledger: Ledger
 
   func questions() throws -> [ImportPlan.Question] {
-    let aboutHandles = try files.filter(\.mayNameHandles).compactMap(questionAboutHandle)
+    let aboutHandles = try HandleCheck(files, ledger).questions()
     guard aboutHandles.isEmpty else { return aboutHandles }
-    let aboutIDs = try files.compactMap(questionAboutHandleAsID)
-    guard aboutIDs.isEmpty else { return aboutIDs }
     if has(.delete) { try collectAuthors() }
     // A block with a wrong time gets the time 0, so any `unblock` would end it.
     let types: Set<EventType> = has(.unblock) ? [.delete, .edit, .unfollow, .block] : [.delete, .edit, .unfollow]
@@ -27,51 +25,6 @@ struct RowCheck {
   }
 
   private func has(_ type: EventType) -> Bool { files.contains { $0.types.contains(type) } }
-
-  private func questionAboutHandle(in file: ImportFile) throws -> ImportPlan.Question? {
-    var question: ImportPlan.Question?
-    try file.eachRow { row, line in
-      guard question == nil, let (meaning, name, mayBeID) = try ledger.handles.ambiguity(in: row) else { return }
-      question = ImportPlan.Question(
-        file: file.source.name,
-        text: "line \(line): \(Mistake.quoted(name)) can mean more than one user. "
-          + "Export the users' ids in a column \(meaning.names[0])")
-      let column = file.columns.all.first { $0.place?.column == meaning && $0.place.map(row.hasValue) == true }
-      guard mayBeID, let column else { return }
-      question?.answers = [
-        .init(option: "column", value: "\(column.name)=\(meaning.names[0])", meaning: "the column has only ids")
-      ]
-    }
-    return question
-  }
-
-  /// Any text is a valid id, so a block with a handle in `target_id` would be stored, and protect nobody.
-  private func questionAboutHandleAsID(in file: ImportFile) throws -> ImportPlan.Question? {
-    let types: Set<EventType> = [.block, .mute, .unfollow, .accountDeleted]
-    guard !file.types.isDisjoint(with: types) else { return nil }
-    let allNumeric: StaticString = "SELECT min(user NOT GLOB '*[^0-9]*') FROM newly_described"
-    let expectsNumbers = try !file.columns.options.allowsPartial && ledger.file.run(allNumeric) == "1"
-    var question: ImportPlan.Question?
-    try file.eachDraft(ledger) { draft, row, line in
-      guard types.contains(draft.type), row.mark == nil else { return }
-      for user in [draft.user, draft.targetUser].compactMap(\.self) where question == nil {
-        var start: String { "line \(line): \(Mistake.quoted(user.description))" }
-        if try ledger.handles.isOnlyHandle(user) {
-          question = ImportPlan.Question(
-            file: file.source.name,
-            text: "\(start) is a handle in a column of ids, so this row would have no effect. Export ids, or name "
-              + "the columns with handles “user” and “target”. If it is an id, add its row to the users")
-        } else if expectsNumbers, !user.description.allSatisfy(\.isNumber), try !ledger.isKnown(user) {
-          question = ImportPlan.Question(
-            file: file.source.name,
-            text: "\(start) may be a handle, because all users have numeric ids. This row would then have no effect. "
-              + "Export ids",
-            answers: [.allowPartial(if: "it is an id, and users without a row are public")])
-        }
-      }
-    }
-    return question
-  }
 
   private func collectAuthors() throws {
     try ledger.file.run("CREATE TEMP TABLE author(id TEXT, user TEXT, kind INTEGER, PRIMARY KEY (id, kind))")

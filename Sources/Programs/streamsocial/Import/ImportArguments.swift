@@ -29,8 +29,8 @@ enum ImportArguments {
     "allow-partial", help: "The files are only a part of the export; users without a row count as public")
   private static let allowPublish = Option.flag(
     "allow-publish", help: "Unlock or unsuspend accounts that an earlier import hid, if the files show them as public")
-  private static let allowDelete = Option.flag(
-    "allow-delete", help: "Delete imported posts and accounts that the files hide, even if the files may be outdated")
+  private static let allowOutdated = Option.flag(
+    "allow-outdated", help: "Delete, edit and accept followers as the files say, even if they look like an old export")
   private static let removeFollowers = Option.flag(
     "remove-missing-followers", help: "Remove imported followers of private accounts whom the files no longer have")
   private static let allowMissingBlocks = Option.flag(
@@ -40,7 +40,7 @@ enum ImportArguments {
 
   static let specs = [
     columns.spec, type.spec, column.spec, open.spec, format.spec, header.spec, dates.spec, zone.spec, allowPartial.spec,
-    allowPublish.spec, allowDelete.spec, removeFollowers.spec, allowMissingBlocks.spec, allowSimulated.spec,
+    allowPublish.spec, allowOutdated.spec, removeFollowers.spec, allowMissingBlocks.spec, allowSimulated.spec,
   ]
 
   static func options(_ arguments: Arguments) throws -> ImportOptions {
@@ -56,7 +56,7 @@ enum ImportArguments {
     options.zone = arguments[zone]
     options.allowsPartial = arguments[allowPartial]
     options.allowsPublishing = arguments[allowPublish]
-    options.allowsDeleting = arguments[allowDelete]
+    options.allowsOutdated = arguments[allowOutdated]
     options.removesMissingFollowers = arguments[removeFollowers]
     options.allowsMissingBlocks = arguments[allowMissingBlocks]
     options.allowsSimulatedUsers = arguments[allowSimulated]
