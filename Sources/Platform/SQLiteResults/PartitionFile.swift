@@ -247,7 +247,8 @@ public final class PartitionFile {
       onStep?()
       try connection.commit()
       generation.cursor = cursor
-      if sink == .timeline, cursor.isReady, tables.takeRestriction() { try generation.sync() }
+      // The other sinks only count, or propose posts that the timeline then checks.
+      if sink == .timeline || sink == .notifications, cursor.isReady, tables.takeRestriction() { try generation.sync() }
       if becomesReady { removeOlder() }
       onStep?()
       return true

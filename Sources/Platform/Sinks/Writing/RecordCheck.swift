@@ -15,12 +15,14 @@ package struct RecordCheck {
     /// Whether it makes an account private.
     package var isLock: Bool { if case .event(let change) = self { change.event.type == .lock } else { false } }
 
-    /// Whether it takes access to content away from somebody.
+    /// Whether it hides, replaces or takes back something that readers could see.
     package var isRestriction: Bool {
       guard case .event(let change) = self else { return false }
       return switch change.event.action {
       case .block, .lock, .removeFollower, .limitReplies, .delete, .edit, .deleteAccount, .hide, .rule: true
-      default: false
+      case .mute, .muteThread, .dismissSuggestion, .profile, .unfollow, .unlike, .unshare, .unsave: true
+      case .post, .comment, .share, .like, .follow, .acceptFollower, .report, .markRead, .save, .bookmark: false
+      case .unmute, .unmuteThread, .unblock, .unlock, .unhide, .view, .click, .react, .system: false
       }
     }
   }
