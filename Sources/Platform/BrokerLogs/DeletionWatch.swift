@@ -69,6 +69,8 @@ private struct Search {
   private var cleanedBelow: [PartitionName: Int64] = [:]
   /// The time of that erasure.
   private var cleanedUntil: Int64 = 0
+  /// Results may be restored while the gateway runs.
+  private var cleaningIsDue: ContinuousClock.Instant = .now
   private var journalIsDue = ContinuousClock.now
   /// The next offset of each partition that may have an older deletion than the known ones.
   private var open: [Int32: Int64] = [:]
@@ -103,11 +105,12 @@ private struct Search {
     var isCut = false
     if journal == Journal(), let place { isCut = try await topic.offset(of: place, at: .earliest) ?? 0 > 0 }
     if isCut || journal != Journal() || .now >= journalIsDue { try await readJournal(mayExist: isCut) }
-    if cleanedBelow != journal.erasedBelow {
+    if cleanedBelow != journal.erasedBelow || !cleanedBelow.isEmpty && .now >= cleaningIsDue {
       let present = try await WorkerThread.run { [notes] in Journal(try notes.lastCleaning()) }
       if present.erasedBelow != cleanedBelow { hasBegun = false }
       cleanedBelow = present.erasedBelow
       cleanedUntil = present.erasedUntil ?? 0
+      cleaningIsDue = .now + .seconds(30)
     }
     if let leftover, try await topic.offset(of: leftover.partition, at: .earliest) ?? 0 > leftover.offset {
       hasBegun = false

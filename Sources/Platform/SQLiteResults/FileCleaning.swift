@@ -63,7 +63,25 @@ package struct FileCleaning {
 
   private var notePath: String { directory + "/erased.json" }
 
+  /// Empty if a file has missed that erasure, because it was restored from an older copy.
   package func lastCleaning() throws(DatabaseError) -> [UInt8] {
+    let note: [UInt8] = try storedNote()
+    let serial = ErasureSerial(inNote: note)
+    if serial.isZero { return note }
+    for sink in Sink.allCases {
+      var isClean: Bool = true
+      try eachFile(of: sink, .read) { _, connection throws(DatabaseError) in
+        // A new file gets its tables and its serial together, so both are read in one transaction.
+        try connection.execute("BEGIN")
+        defer { connection.rollBack() }
+        if try !serial.isReached(by: connection), try Cursor.read(connection) != nil { isClean = false }
+      }
+      guard isClean else { return [] }
+    }
+    return note
+  }
+
+  func storedNote() throws(DatabaseError) -> [UInt8] {
     do { return try PosixFileSystem().contents(of: notePath) } catch {
       if error.code == ENOENT { return [] }
       throw DatabaseError.unreadable(notePath, reason: errorText(error.code))
@@ -71,7 +89,18 @@ package struct FileCleaning {
   }
 
   package func noteCleaning(_ note: [UInt8]) throws {
-    try PosixFileSystem().replace(notePath, with: note, durable: true)
+    var serial = ErasureSerial(inNote: try storedNote())
+    serial.advance(unixSeconds: Int64(time(nil)))
+    try stampFiles(with: serial)
+    try PosixFileSystem().replace(notePath, with: serial.added(to: note), durable: true)
+    // A file that was created meanwhile has the former serial.
+    try stampFiles(with: serial)
+  }
+
+  private func stampFiles(with serial: ErasureSerial) throws(DatabaseError) {
+    for sink in Sink.allCases {
+      try eachFile(of: sink) { _, connection throws(DatabaseError) in try serial.stamp(connection) }
+    }
   }
 
   private var checkpointPath: String { directory + "/deletion-checkpoint.json" }
@@ -82,15 +111,15 @@ package struct FileCleaning {
     try PosixFileSystem().replace(checkpointPath, with: value, durable: false)
   }
 
-  private func eachFile(of sink: Sink, _ body: (PartitionName, Connection) throws(DatabaseError) -> Void)
-    throws(DatabaseError)
-  {
+  private func eachFile(
+    of sink: Sink, _ mode: Connection.Mode = .update, _ body: (PartitionName, Connection) throws(DatabaseError) -> Void
+  ) throws(DatabaseError) {
     let folder = SinkDirectory(directory, sink)
     for (partition, generations) in try folder.generations().sorted(by: { $0.key < $1.key }) {
       for generation in generations {
         let path = folder.file(partition, generation: generation)
         do throws(DatabaseError) {
-          try body(partition, try Connection(path: path, .update, patienceMilliseconds: 60_000))
+          try body(partition, try Connection(path: path, mode, patienceMilliseconds: 60_000))
         } catch {
           // Its consumer may have replaced it.
           guard folder.inode(partition, generation: generation) == 0 else { throw error }

@@ -81,7 +81,7 @@ struct Generation {
         }
         log = current
       }
-      return try take(connection, sink, counts[partition.topic], log)
+      return try take(connection, sink, counts[partition.topic], log, folder)
     }
     try beginSyncs(of: connection)
     guard try folder.generations(of: partition).first == number else { return nil }
@@ -101,7 +101,7 @@ struct Generation {
 
   /// Increases the epoch, or creates the tables. The caller must have an open transaction.
   private static func take(
-    _ connection: Connection, _ sink: Sink, _ partitions: Int32, _ log: Range<Int64>
+    _ connection: Connection, _ sink: Sink, _ partitions: Int32, _ log: Range<Int64>, _ folder: SinkDirectory
   ) throws(DatabaseError) -> Cursor {
     var cursor: Cursor
     if let found = try Cursor.read(connection) {
@@ -124,6 +124,8 @@ struct Generation {
     } else {
       try connection.execute(Cursor.schema + PartitionTables.schema + sink.schema)
       try connection.execute("PRAGMA user_version = \(sink.version)")
+      // If the note is unreadable, the file counts as not erased.
+      try ErasureSerial(inNote: (try? FileCleaning(folder.directory).storedNote()) ?? []).stamp(connection)
       // Readers must not use it before it has caught up. Otherwise deleted posts would reappear for a while.
       cursor = Cursor(
         next: log.lowerBound, isReady: log.isEmpty, target: log.upperBound, partitions: Int64(partitions))
@@ -163,7 +165,7 @@ struct Generation {
       let other = try Self.open(
         folder.file(partition, generation: number + 1), partitions: counts[partition.topic])
       let begun = try other.transaction { () throws(DatabaseError) in
-        try Self.take(other, sink, counts[partition.topic], log)
+        try Self.take(other, sink, counts[partition.topic], log, folder)
       }
       try Self.beginSyncs(of: other)
       try connection.execute("UPDATE cursor SET superseded = 1")

@@ -34,7 +34,7 @@ public struct PartitionName: Hashable, Comparable, Sendable, CustomStringConvert
 ///
 /// Files are never renamed, because SQLite's log beside them would then belong to another database.
 public struct SinkDirectory: Sendable {
-  private let directory: String
+  package let directory: String
   package let sink: Sink
   package var path: String { "\(directory)/\(sink.rawValue)" }
 
