@@ -123,15 +123,9 @@ extension Outbox {
   }
 }
 
-@Test func resultsAheadOfARestoredLogStaySuspectWhenItGrowsPastThem() {
+@Test func aTruncationIsRememberedWhenTheLogGrowsAgain() {
   let partition = PartitionName(.userActions, 0)
   var horizon = ResultHorizon(partitions: 1)
-  func isStuck(at next: Int64) -> Bool {
-    horizon.isStuckAhead([[partition: SocialReader.Progress(next: next, time: 1, asides: 0, partitions: 1)]], now: 0)
-  }
-  #expect(!isStuck(at: 100))
-  horizon.learn(ends: [partition: 10], askedAt: 1)
-  horizon.learn(ends: [partition: 200], askedAt: 2)
-  #expect(isStuck(at: 100))
-  #expect(!isStuck(at: 200))
+  for end: Int64 in [100, 100, 10, 200] { horizon.learn(ends: [partition: end], askedAt: 1) }
+  #expect(horizon.truncations == 1)
 }

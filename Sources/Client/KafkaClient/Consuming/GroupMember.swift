@@ -140,11 +140,22 @@ public final class GroupMember: Sendable {
 
   /// Commits offsets to the group, only so that tools can show the lag. Does not wait for the result. Does nothing if the
   /// member has lost its partitions.
-  public func commit(_ offsets: [Partition: Int64]) {
+  public func commit(_ offsets: [Partition: Int64]) { commit(offsets, metadata: [:]) }
+
+  /// The same, with a text that the group stores beside each offset.
+  package func commit(_ offsets: [Partition: Int64], metadata: [Partition: String]) {
     // The brokers would answer a commit without a member id as if another process had replaced this one, and librdkafka
     // would then stop for good.
     guard !offsets.isEmpty, !hasLostPartitions, let list = try? queue.list(offsets) else { return }
     defer { rd_kafka_topic_partition_list_destroy(list) }
+    for (index, place) in queue.places(list).enumerated() {
+      guard let text = metadata[place], !text.isEmpty else { continue }
+      // The list frees it.
+      let copy: UnsafeMutableRawPointer = rd_kafka_mem_malloc(nil, text.utf8.count)
+      copy.copyMemory(from: Array(text.utf8), byteCount: text.utf8.count)
+      list.pointee.elems[index].metadata = copy
+      list.pointee.elems[index].metadata_size = text.utf8.count
+    }
     _ = try? queue.withClient { client throws(ClientError) in _ = rd_kafka_commit(client, list, 1) }
   }
 

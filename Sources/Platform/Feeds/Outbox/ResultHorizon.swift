@@ -20,18 +20,17 @@ package struct ResultHorizon {
   private var answers: [(askedAt: Int64, ends: [PartitionName: Int64])] = []
   /// Offsets without records, before which results stand still.
   private var blanks: [PartitionName: [Range<Int64>]] = [:]
-  /// The first results that were seen, and the first answer that was requested after them.
-  private var initial: (results: [Progress], readAt: Int64)?
-  private var initialEnds: [PartitionName: Int64]?
+  /// How often a partition's end has moved back.
+  package private(set) var truncations: Int = 0
 
   package init(partitions: Int) { self.partitions = partitions }
 
   /// Notes the brokers' answer. It counts only if it has every partition.
   package mutating func learn(ends: [PartitionName: Int64], askedAt: Int64) {
     guard ends.count == partitions else { return }
+    if answers.last?.ends.contains(where: { ends[$0.key, default: 0] < $0.value }) == true { truncations += 1 }
     answers.removeAll { askedAt - $0.askedAt > Self.longestLag }
     answers.append((askedAt, ends))
-    if let initial, initialEnds == nil, askedAt > initial.readAt { initialEnds = ends }
   }
 
   package mutating func learn(blank: Range<Int64>, of partition: PartitionName) {
@@ -43,17 +42,6 @@ package struct ResultHorizon {
     if flaw("the webhook does not wait for the results") { return now }
     let reached = answers.last { answer in results.allSatisfy { has($0, passed: answer.ends) } }
     return reached.flatMap { now - $0.askedAt <= Self.longestLag ? $0.askedAt : nil }
-  }
-
-  /// Whether results were beyond the log's end when they were first seen, and have not moved since. So it is after a
-  /// restore of the log, until their consumer notices. The log may grow past them meanwhile.
-  package mutating func isStuckAhead(_ results: [Progress], now: Int64) -> Bool {
-    let first = initial ?? (results, now)
-    initial = first
-    let ends: [PartitionName: Int64] = initialEnds ?? answers.last?.ends ?? [:]
-    return zip(results, first.results).contains { current, earlier in
-      current.contains { $0.value.next > ends[$0.key, default: .max] && $0.value == earlier[$0.key] }
-    }
   }
 
   private func has(_ progress: Progress, passed ends: [PartitionName: Int64]) -> Bool {

@@ -23,7 +23,9 @@ final class NotificationSender {
   /// Where a group without offsets begins, in Unix milliseconds.
   private var since: Int64
   private var isPaused = false
-  private var committed: [Int32: Int64] = [:]
+  private var committed: [Int32: NotifierPosition] = [:]
+  /// The last record that was read from each partition.
+  private var marks: [Int32: RecordMark] = [:]
   private var seconds = 0
   private var complainedAt: [String: Int64] = [:]
 
@@ -34,7 +36,7 @@ final class NotificationSender {
     self.notifier = notifier
     self.group = group
     self.since = since
-    source = NoticeSource(reader, group.counts)
+    source = NoticeSource(reader, group.counts, logs: group.logs)
     calls = WebhookCalls(url: notifier.webhook.url, say: group.say)
     report = NotifierReport(waitingSince: since)
   }
@@ -65,8 +67,6 @@ final class NotificationSender {
 
   private func sendAsMember() throws {
     forgetPartitions()
-    // Lets the source see the results before a restored log grows past them.
-    _ = try? source.horizon()
     let member = try group.join(since: since)
     let watch = Task.detached { [source, group] in await source.watchLog(on: group.bootstrapServers) }
     defer {
@@ -95,7 +95,10 @@ final class NotificationSender {
       switch event {
       case .record(let place, let record): add(record, of: place.partition)
       case .assigned(let places):
-        outbox.begin(at: try group.positions(of: places.map(\.partition), since: since))
+        let positions = try group.positions(of: places.map(\.partition), since: since)
+        outbox.begin(at: positions.mapValues(\.offset))
+        marks = positions.compactMapValues(\.mark)
+        source.verifyResultsAgain()
         report.state = .sending
         report.failure = nil
         try member.start(at: Self.places(outbox.positions))
@@ -112,6 +115,7 @@ final class NotificationSender {
 
   private func add(_ consumed: ConsumedRecord, of partition: Int32) {
     let record = LogRecord(offset: consumed.offset, timestamp: consumed.timestamp, value: consumed.value ?? [])
+    marks[partition] = RecordMark(offset: record.offset, timestamp: record.timestamp)
     var event: Event?
     if case .event(let valid) = RecordCheck.content(
       of: record, in: PartitionName(.userActions, partition), group.counts)
@@ -131,10 +135,13 @@ final class NotificationSender {
     try member.start(at: isPaused ? [:] : Self.places(outbox.positions))
   }
 
-  private func commit(_ member: GroupMember) {
-    let finished = outbox.finished
-    member.commit(Self.places(finished.filter { committed[$0.key] != $0.value }))
-    committed = finished
+  private func commit(_ member: GroupMember, alsoUnchanged: Bool = false) {
+    var due: [Int32: NotifierPosition] = alsoUnchanged ? committed : [:]
+    for (partition, offset) in outbox.finished where committed[partition]?.offset != offset {
+      committed[partition] = NotifierPosition(offset: offset, mark: marks[partition])
+      due[partition] = committed[partition]
+    }
+    member.commit(Self.places(due.mapValues(\.offset)), metadata: Self.places(due.compactMapValues(\.metadata)))
   }
 
   private func forgetPartitions() {
@@ -146,8 +153,8 @@ final class NotificationSender {
     report.waitingSince = report.waitingSince ?? WallClock.milliseconds
   }
 
-  private static func places(_ offsets: [Int32: Int64]) -> [GroupMember.Partition: Int64] {
-    Dictionary(uniqueKeysWithValues: offsets.map { (GroupMember.Partition(topic: 0, partition: $0), $1) })
+  private static func places<Value>(_ values: [Int32: Value]) -> [GroupMember.Partition: Value] {
+    Dictionary(uniqueKeysWithValues: values.map { (GroupMember.Partition(topic: 0, partition: $0), $1) })
   }
 
   // MARK: - The webhook
@@ -193,8 +200,7 @@ final class NotificationSender {
     seconds += 1
     noteExpired(outbox.expire(before: WallClock.milliseconds - Self.lifeMilliseconds))
     // Nobody learns of a failed commit, so all offsets are repeated from time to time.
-    if seconds % 10 == 0 { committed = [:] }
-    commit(member)
+    commit(member, alsoUnchanged: seconds % 10 == 0)
     if report.state == .sending {
       report.waitingSince = outbox.oldestArrival
       if report.waitingSince ?? .max > WallClock.milliseconds - 1000 { report.failure = nil }

@@ -1,3 +1,4 @@
+import BrokerLogs
 import Feeds
 import KafkaClient
 import Results
@@ -34,8 +35,10 @@ final class Notifier: Sendable {
   /// Call it before the gateway accepts its first event.
   func start(_ counts: PartitionCounts) {
     let since = WallClock.milliseconds
+    let logs = BrokerLogs(
+      servers: options.bootstrapServers, clientID: "streamsocial-gateway", timeouts: .init(recovery: .seconds(2)))
     let group = NotifierGroup(
-      bootstrapServers: options.bootstrapServers, instanceID: instanceID, counts: counts, say: say)
+      bootstrapServers: options.bootstrapServers, instanceID: instanceID, counts: counts, logs: logs, say: say)
     isRunning.store(true, ordering: .releasing)
     WorkerThread.start { [self] in
       NotificationSender(self, group, SocialReader(options.results), since: since).run()

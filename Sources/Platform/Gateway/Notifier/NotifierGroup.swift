@@ -3,18 +3,20 @@ import KafkaClient
 import Primitives
 import Sinks
 import Social
+import Wire
 
 /// The consumer group in which gateways share the notifications. Its offsets say what was sent. They are in the
 /// cluster, so they outlast a rebuild of the results, and a mirror takes them to a standby. Calls block.
 struct NotifierGroup: Sendable {
   static var name: String { TopicPrefix.ofThisProcess + "notification-webhook" }
   private static let timeout = Duration.seconds(5)
-  /// How far to go back in a log that has lost its end. Its newest records may have been written after the loss.
+  /// How much older than a lost record those can be that replace it, because producers retry and clocks differ.
   private static let rewindMilliseconds: Int64 = 300_000
 
   var bootstrapServers: String
   var instanceID: String
   var counts: PartitionCounts
+  var logs: BrokerLogs
   var say: @Sendable (String) -> Void
 
   /// Joins the group. A new group first stores where it begins, because joining takes seconds in which the gateway
@@ -37,42 +39,54 @@ struct NotifierGroup: Sendable {
   }
 
   /// Where to continue. A partition without an offset begins at the time `since`.
-  func positions(of partitions: [Int32], since: Int64) throws -> [Int32: Int64] {
-    try ask { admin in
+  func positions(of partitions: [Int32], since: Int64) throws -> [Int32: NotifierPosition] {
+    let (stored, starts, ends, firsts) = try ask { admin in
       let stored = try await committed(admin)
       let starts = try await offsets(of: partitions, at: .earliest, admin)
       let ends = try await offsets(of: partitions, at: .latest, admin)
-      var positions = try await offsets(of: partitions.filter { stored[$0] == nil }, at: .time(since), admin)
-      let truncated: [Int32] = partitions.filter { stored[$0, default: 0] > ends[$0, default: .max] }
-      let rewindTime: Int64 = max(since, WallClock.milliseconds - Self.rewindMilliseconds)
-      let rewound = try await offsets(of: truncated, at: .time(rewindTime), admin)
-      for partition in partitions {
-        guard let wanted = stored[partition], let start = starts[partition], let end = ends[partition] else { continue }
-        let possible = min(max(start, rewound[partition] ?? wanted), end)
-        positions[partition] = possible
-        if possible != wanted {
-          say("\(Self.place(partition)) no longer has offset \(wanted); notifications continue at \(possible)")
-        }
-      }
-      return positions
+      return (stored, starts, ends, try await offsets(of: partitions.filter { stored[$0] == nil }, at: .time(since), admin))
     }
+    var positions: [Int32: NotifierPosition] = [:]
+    for partition in partitions {
+      let name = PartitionName(.userActions, partition)
+      let wanted: NotifierPosition = stored[partition] ?? NotifierPosition(offset: firsts[partition, default: 0])
+      var offset: Int64 = wanted.offset
+      let isBeyondEnd: Bool = stored[partition] != nil && offset > ends[partition, default: 0]
+      let isTruncated: Bool = try isBeyondEnd || wanted.mark?.isLost(from: name, in: logs) == true
+      if isTruncated {
+        let time: Int64 = max(0, min(wanted.mark?.timestamp ?? .max, WallClock.milliseconds) - Self.rewindMilliseconds)
+        let rewound = try ask { try await offsets(of: [partition], at: .time(time), $0) }
+        offset = min(offset, rewound[partition, default: 0], ends[partition, default: 0])
+      }
+      offset = max(offset, starts[partition, default: 0])
+      if offset != wanted.offset {
+        say("\(Self.place(partition)) no longer has offset \(wanted.offset); notifications continue at \(offset)")
+      }
+      var mark: RecordMark? = isTruncated ? nil : wanted.mark
+      if mark == nil, offset > starts[partition, default: 0] { mark = try .read(at: offset - 1, of: name, in: logs) }
+      positions[partition] = NotifierPosition(offset: offset, mark: mark)
+    }
+    return positions
   }
 
   private static func place(_ partition: Int32) -> TopicPartition {
     TopicPartition(SocialTopic.userActions.nameInCluster, PartitionID(partition))
   }
 
-  private func committed(_ admin: Admin) async throws -> [Int32: Int64] {
+  private func committed(_ admin: Admin) async throws -> [Int32: NotifierPosition] {
     let address = try await admin.coordinator(of: Self.name, timeout: Self.timeout).address
     let coordinator = try await admin.broker.connect(to: address)
-    var offsets: [Int32: Int64] = [:]
-    for group in try await coordinator.committedOffsets(of: [Self.name], timeout: Self.timeout) {
-      if let code = group.error, code != .groupIdNotFound { throw BrokerError.refused(code: code, message: Self.name) }
-      for row in group.offsets where row.topic == SocialTopic.userActions.nameInCluster {
-        offsets[row.partition] = row.offset
+    // Version 8 has another layout, for several groups.
+    let request = OffsetFetchRequest(allOffsetsOf: [Self.name])
+    let response = try await coordinator.send(request, upTo: 7, timeout: Self.timeout)
+    if response.errorCode != ErrorCode.groupIdNotFound.rawValue { try BrokerError.check(response.errorCode, Self.name) }
+    var positions: [Int32: NotifierPosition] = [:]
+    for topic in response.topics where topic.name == SocialTopic.userActions.nameInCluster {
+      for row in topic.partitions where row.committedOffset >= 0 {
+        positions[row.partitionIndex] = NotifierPosition(offset: row.committedOffset, metadata: row.metadata ?? "")
       }
     }
-    return offsets
+    return positions
   }
 
   private func offsets(of partitions: [Int32], at spec: OffsetSpec, _ admin: Admin) async throws -> [Int32: Int64] {
