@@ -120,6 +120,30 @@ import Testing
     #expect(!disk.exists("log/00000000000000000000.log"))
   }
 
+  @Test(arguments: 0..<20, [false, true])
+  func aPowerFailureDoesNotBringBackExpiredOrOffloadedSegments(seed: Int, isOffloaded: Bool) throws {
+    var random = RandomSource(seed: UInt64(seed))
+    let disk = MemoryFileSystem()
+    var config = LogConfig()
+    config.segmentBytes = 1024
+    config.retentionBytes = 1
+    let log = try openLog(disk, config)
+    while log.segmentBaseOffsets.count < 2 { try log.add(try makeBatch(2, padding: 100)) }
+    try log.flush()
+    if isOffloaded {
+      let owner = LogDirectory(path: ".", fileSystem: disk)
+      let draft = try #require(log.draft(offloadingBelow: log.activeSegmentOffset, in: owner))
+      #expect(draft.write() == nil)
+      #expect(try log.commit(draft))
+      #expect(draft.sync() == nil)
+      _ = try log.removeSegments(of: draft, limit: 4)
+    } else {
+      #expect(try log.deleteOldSegments(now: start, highWatermark: log.logEndOffset) == 1)
+    }
+    disk.crash(using: &random)
+    #expect(!disk.exists("log/00000000000000000000.log"))
+  }
+
   /// An older version does not keep the list of segments, so what it removed is not damage.
   @Test func anOutdatedListIsRemoved() throws {
     var random = RandomSource(seed: 1)

@@ -141,6 +141,7 @@ extension PartitionLog {
       recoveryPoint = max(recoveryPoint, segments[0].baseOffset)
     }
     if !isLeft { listSegments() }
+    try syncDeletions()
     return isLeft
   }
 
@@ -160,6 +161,7 @@ extension PartitionLog {
     epochs.advanceStart(to: logStartOffset)
     try settleDoubt()
     try writeEpochs(durable: false)
+    try syncDeletions()
   }
 
   // MARK: uploads

@@ -160,19 +160,16 @@ extension PartitionLog {
     guard !hasOffloadedRecords else { return 0 }
     var removed = 0
     var size = sizeInBytes
-    var wasRequested = false
+    var syncsDirectory = true
+    if flaw("retention leaves no durable segment") { syncsDirectory = false }
     while removed < limit {
       let segment = segments[0]
       let isLast = segments.count == 1
       let end = isLast ? logEndOffset : segments[1].baseOffset
       guard segment.size > 0 || !isLast, end <= highWatermark else { break }
       let isHidden = end <= logStartOffset && !isLast
-      var isExpired = false
-      do throws(LogError) { isExpired = try exceedsRetention(segment, logBytes: size, now: now) } catch {
-        guard isHidden else { throw error }
-      }
-      guard isHidden || isExpired, !isHeldByJournal(below: end) else { break }
-      if !isExpired { wasRequested = true }
+      if !isHidden, try !exceedsRetention(segment, logBytes: size, now: now) { break }
+      guard !isHeldByJournal(below: end) else { break }
       if offloadedBelow > .zero { try afterFailureStop(removeOffloadMark) }
       let hasSnapshot = isLast ? try beginBehindOnlySegment(now: now) : true
       invariant(
@@ -181,7 +178,7 @@ extension PartitionLog {
       size -= segment.size
       try afterFailureStop { () throws(LogError) in
         // If a power failure left no segment at all, a replay would not know where the log continues.
-        if usesJournal, segments.count == 2, !flaw("retention leaves no durable segment") { try syncBeforeNextSegment() }
+        if usesJournal, segments.count == 2, syncsDirectory { try syncBeforeNextSegment() }
         segments.removeFirst()
         isDirectoryDirty = true
         isDirty = true
@@ -198,13 +195,15 @@ extension PartitionLog {
     if removed > 0 { try forgetDamageBelowStart() }
     // The file is written later. Old entries in it do no harm, and this must free space even if the disk is full.
     if removed > 0, epochs.advanceStart(to: logStartOffset) { areEpochsUnwritten = true }
-    if wasRequested, config.deletes {
-      // An erasure takes the smaller size as proof, so a power failure must not bring these files back.
-      try afterFailureStop { () throws(LogError) in
-        try io { () throws(FileError) in try fileSystem.syncDirectory(directory) }
-      }
-    }
+    if removed > 0, config.deletes, syncsDirectory { try syncDeletions() }
     return removed
+  }
+
+  /// An erasure takes the log's smaller size as proof, so a power failure must not bring deleted segments back.
+  func syncDeletions() throws(LogError) {
+    try afterFailureStop { () throws(LogError) in
+      try io { () throws(FileError) in try fileSystem.syncDirectory(directory) }
+    }
   }
 
   private func exceedsRetention(_ oldest: LogSegment, logBytes: Int, now: Int64) throws(LogError) -> Bool {
