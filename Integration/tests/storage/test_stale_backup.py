@@ -73,15 +73,17 @@ def test_a_restart_does_not_reset_the_lag(start_cluster, buckets):
     cluster = start_cluster(brokers=1, properties=QUICK)
     stall_the_first_backup(cluster, next(buckets))
 
-    def lag():
-        return cluster.status().get("bucket", {}).get("backup_lag_ms") or 0
+    def known_lag():
+        bucket = cluster.status().get("bucket", {})
+        return bucket if bucket.get("stored_bytes") is not None and bucket["pending_records"] else None
 
-    until(lambda: lag() >= HOUR_MS, 60, "the lag is the age of the missing record", every=0.5)
+    bucket = until(known_lag, 60, "the leader has read its manifest", every=0.2)
+    assert bucket["backup_lag_ms"] >= HOUR_MS and not bucket["backup_lag_is_lower_bound"]
     status = run(PROGRAM, "status", "--data-dir", cluster.directory)
     assert status.code == 10 and "behind, and lacks" in status.text
 
 
-@pytest.mark.parametrize("change", ["policy", "checkpoint"])
+@pytest.mark.parametrize("change", ["policy", "checkpoint", "both"])
 def test_a_key_that_was_deleted_without_the_bucket_leaves_the_backup(start_cluster, buckets, change):
     bucket = next(buckets)
     cluster = start_cluster(brokers=1, properties=[*QUICK, *bucket.properties()])
@@ -100,10 +102,10 @@ def test_a_key_that_was_deleted_without_the_bucket_leaves_the_backup(start_clust
         return "ada" not in at(cluster, "consume", "posts", "-e", "-f", "%k ").split()
 
     until(is_compacted, 60, "compaction has removed the tombstone", every=0.3)
-    setting = "cleanup.policy=delete" if change == "policy" else f"min.compaction.lag.ms={HOUR_MS}"
+    setting = "cleanup.policy=delete" if change != "checkpoint" else f"min.compaction.lag.ms={HOUR_MS}"
     at(cluster, "topics", "alter", "posts", "-c", setting)
     cluster.down()
-    if change == "checkpoint":
+    if change != "policy":
         # Like a new replica, which has copied the compacted log, but has not compacted it itself.
         (cluster.log_directory(1) / "cleaner-offset-checkpoint").unlink()
     restart(cluster, *bucket.properties())

@@ -20,7 +20,7 @@ package struct Manifest: Equatable, Sendable {
   /// The pieces have all committed records from `start` up to `end`.
   package var start: Offset
   package var end: Offset
-  /// What compaction had processed when all pieces were last written anew.
+  /// What compaction had processed when all pieces were last written anew. See also ``mayLackTombstones``.
   var cleanedUpTo = Offset.zero
   package var epochs = EpochCache()
   /// In the order of their offsets.
@@ -39,6 +39,12 @@ package struct Manifest: Equatable, Sendable {
   }
 
   package var asideReason: AsideReason { provenance.asideReason }
+  /// Whether compaction may have removed records after `end`. It stays true after a change of `cleanup.policy` until
+  /// the uploads have caught up, because a new replica cannot tell compaction's gaps from lost records.
+  package internal(set) var mayLackTombstones: Bool {
+    get { cleanedUpTo > .zero }
+    set { cleanedUpTo = newValue ? max(cleanedUpTo, Offset(1)) : .zero }
+  }
   /// All pieces whose objects must stay.
   var namedPieces: [Piece] { pieces + setAside }
   var isOrdered: Bool { zip(pieces, pieces.dropFirst()).allSatisfy { $0.end <= $1.end } }

@@ -72,6 +72,7 @@ extension Uploader {
       guard isWhole else { return nil }
       next.pieces = draft.pieces
       next.cleanedUpTo = draft.cleanedUpTo
+      next.mayLackTombstones = true
       next.provenance.authors = []
       next.sign(log.stamp, epoch: epoch, from: next.start)
     } else {
@@ -82,6 +83,7 @@ extension Uploader {
       }
       next.pieces = next.pieces[..<next.place(of: piece.base)] + [piece]
       next.sign(log.stamp, epoch: epoch, from: next.end)
+      if log.cleanedUpTo == nil, isWhole, piece.end >= log.initialEnd { next.mayLackTombstones = false }
     }
     next.end = piece.end
     next.unrevisedTruncation = nil

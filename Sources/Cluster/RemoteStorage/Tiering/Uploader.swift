@@ -23,9 +23,11 @@ package struct Uploader: Sendable {
     package var localStart = Offset.zero
     /// Records below are committed and undamaged, and their transactions are decided.
     package var stableEnd = Offset.zero
-    /// Records below are due without a goal, because their segments have ended.
+    /// Records below are due without a goal, because their segments have ended or their backup is overdue.
     package var closedEnd = Offset.zero
     package var end = Offset.zero
+    /// The end when this leadership began.
+    package var initialEnd = Offset.zero
     package var epochs = EpochCache()
     /// How far compaction has come. Nil unless the log is compacted.
     package var cleanedUpTo: Offset?
@@ -217,6 +219,8 @@ package struct Uploader: Sendable {
   }
 
   private func tidying(_ manifest: Manifest, _ log: Log, at now: Instant, wallClock: Int64) -> Step? {
+    // The topic has become compacted since the last write.
+    if log.cleanedUpTo != nil, !manifest.mayLackTombstones { return .publish(successor(of: manifest, log)) }
     switch sweep {
     case .due: return .sweep
     case .clean(let until): return now >= until ? .sweep : nil
@@ -252,6 +256,7 @@ package struct Uploader: Sendable {
     var next = manifest
     next.writer = epoch
     next.revision = manifest.revision.adding(clamping: 1)
+    if log.cleanedUpTo != nil { next.mayLackTombstones = true }
     next.provenance.stamp = log.stamp
     // This broker may not have heard of the last choice yet.
     next.provenance.stamp?.choice = max(log.stamp.choice, manifest.provenance.stamp?.choice ?? 0)

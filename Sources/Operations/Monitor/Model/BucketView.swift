@@ -31,7 +31,7 @@ public struct BucketView: Codable, Sendable, Equatable {
   /// The line in `status`.
   var line: String {
     let size = storedBytes.map { "\(Phrase.bytes(Double($0))) of records" } ?? "the size is unknown"
-    // A new leader does not know at once how old the pending records are.
+    // A new leader needs its manifest to find the pending records, and has only their timestamps for their age.
     let least = storedBytes == nil || pendingRecords > 0 ? "at least " : ""
     let isPending = storedBytes != nil && pendingRecords > 0
     let pending = isPending ? ", and lacks \(Phrase.count(Int(clamping: pendingRecords), "offset"))" : ""

@@ -114,6 +114,7 @@ extension StatusReport {
         "stored_bytes": bucket.storedBytes.json, "pending_records": bucket.pendingRecords.json,
         "pending_deletions": bucket.pendingDeletions.json, "backup_lag_ms": bucket.backupLagMilliseconds.json,
         "problems": bucket.problems.json, "keeps_versions": (bucket.keepsVersions ?? false).json,
+        "backup_lag_is_lower_bound": (bucket.backupLagMilliseconds != nil && bucket.storedBytes == nil).json,
       ]
       return ("bucket", members)
     }

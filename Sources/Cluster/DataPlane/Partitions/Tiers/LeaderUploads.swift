@@ -24,10 +24,8 @@ final class LeaderUploads {
   private var isDeleting = false
   private lazy var search = PieceSearch(bucket, core.id)
   private let began: Int64
-  /// When the first goal of this leadership counts as overdue.
-  private var firstGoalDeadline: Instant?
-  /// The timestamp of the oldest record that the bucket lacked at that deadline.
-  private var backlogSince: Int64?
+  /// The first record from before this leadership that the bucket lacks.
+  private var backlog: (offset: Offset, timestamp: Int64)?
   /// The log's end when this leadership began.
   let initialEnd: Offset
   /// The `Lineage.choice` when it began. By the next one, another history may have replaced the manifest.
@@ -67,6 +65,8 @@ final class LeaderUploads {
     if flaw("uploads pass open transactions") { stable = partition.highWatermark }
     facts.stableEnd = min(stable, (log.damaged + log.damagedSegments).map(\.lowerBound).min() ?? facts.end)
     facts.closedEnd = log.config.isTiered ? log.activeSegmentOffset : .zero
+    if isBacklogOverdue { facts.closedEnd = max(facts.closedEnd, initialEnd) }
+    facts.initialEnd = initialEnd
     facts.epochs = log.epochs
     facts.cleanedUpTo = (log.config.compacts || core.isRenewing) && !log.hasOffloadedRecords ? log.cleanedUpTo : nil
     facts.mayUpload = log.config.mayUpload
@@ -81,6 +81,7 @@ final class LeaderUploads {
   func hasStep(at now: Instant) -> Bool {
     guard tiers.ownsBucket else { return false }
     core.noteProgress()
+    updateBacklog()
     switch core.step(facts, at: now, wallClock: data.storage.retentionTime, pendingBytes: { _ in 0 }) {
     case nil: return false
     case .upload, .rewrite, .revise: return bucket.uploads.closedUntil(at: now) == nil
@@ -258,7 +259,8 @@ final class LeaderUploads {
 
   /// The end of the stored records, if compaction on any replica may have removed later ones, and a renewal is possible.
   private var compactableStart: Offset? {
-    guard let end = manifest?.end, end > log.logStartOffset, log.config.compacts || log.cleanedUpTo > end,
+    guard let end = manifest?.end, end > log.logStartOffset,
+      log.config.compacts || log.cleanedUpTo > end || manifest?.mayLackTombstones == true,
       !core.isRenewing, !log.hasOffloadedRecords, !partition.defersCompaction
     else { return nil }
     return end
@@ -392,21 +394,26 @@ final class LeaderUploads {
 
   func backUp(completeAt moment: Int64) {
     guard partition.awaitsBucketUntil == nil else { return }
-    firstGoalDeadline = firstGoalDeadline ?? data.now + .seconds(5)
     // With acks=1, records are acknowledged above the high watermark.
     core.add(Uploader.Goal(log.logStartOffset..<log.logEndOffset, at: moment))
   }
 
-  /// The moment from which the backup's lag counts. An election must not reset it, so a leader that cannot upload its
-  /// inherited backlog uses that backlog's age. It does not do so at once, because producers may set old timestamps.
-  private func completeAt() -> Int64 {
-    if let reached { return reached.at }
-    if backlogSince == nil, data.now >= firstGoalDeadline ?? .distantFuture, let manifest {
-      let first = max(manifest.end, log.logStartOffset, log.localStartOffset)
-      let timestamp = first < initialEnd ? (try? log.header(from: first))?.maxTimestamp : nil
-      backlogSince = timestamp.flatMap { $0 > 0 ? min($0, began) : nil } ?? began
+  /// An election must not reset the backup's lag, so it counts from the backlog until the first goal is reached.
+  private func updateBacklog() {
+    guard tiers.backsUp, log.config.mayUpload, let manifest else { return }
+    let first = max(manifest.end, log.localStartOffset)
+    if first >= min(initialEnd, log.logEndOffset) {
+      backlog = nil
+    } else if first != backlog?.offset {
+      let timestamp = (try? log.header(from: first))?.maxTimestamp ?? -1
+      backlog = (first, timestamp > 0 ? min(timestamp, began) : began)
     }
-    return backlogSince ?? began
+  }
+
+  /// Such a backlog does not wait for the next round. Producers may set old timestamps, which overstate the lag.
+  private var isBacklogOverdue: Bool {
+    guard let backlog, partition.awaitsBucketUntil == nil else { return false }
+    return began.subtracting(clamping: backlog.timestamp) > tiers.interval.milliseconds
   }
 
   var problem: String? {
@@ -431,8 +438,9 @@ final class LeaderUploads {
     }
     guard log.config.mayUpload, tiers.backsUp || log.config.isTiered else { return }
     figures.pendingRecords += max(0, partition.highWatermark - max(log.localStartOffset, manifest?.end ?? .zero))
+    updateBacklog()
     figures.backupLag = figures.backupLag.map {
-      max($0, data.loop.wallClock.subtracting(clamping: completeAt()))
+      max($0, data.loop.wallClock.subtracting(clamping: reached?.at ?? backlog?.timestamp ?? began))
     }
   }
 }

@@ -27,6 +27,8 @@ extension PartitionTier {
       guard let stored, stored.relation(to: data.cluster.lineage) == .own,
         let end = ends.last(where: { stored.covers(below: $0, of: log.epochs) }), end > stored.start
       else { return done(nil) }
+      // The pieces may have deleted keys, and only a complete local log can replace them.
+      if stored.mayLackTombstones, stored.end < log.logEndOffset, !log.hasOffloadedRecords { return done(nil) }
       verify(stored.pieces(in: min(log.localStartOffset, end)..<end)) { [self] failure in
         guard failure == nil, partition.isServed else { return done(failure) }
         guard let draft = log.draft(offloadingBelow: end, in: data.storage.directory) else { return done(nil) }
