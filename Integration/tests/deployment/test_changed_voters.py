@@ -13,7 +13,7 @@ from support.waiting import until
 pytestmark = pytest.mark.embedded_only
 
 
-@pytest.mark.parametrize("disk", ["intact", "copied", "without meta.properties"])
+@pytest.mark.parametrize("disk", ["intact", "copied", "without meta.properties", "without quorum-state"])
 def test_a_voter_does_not_start_without_the_others_in_its_settings(tmp_path: pathlib.Path, disk: str) -> None:
     nodes, ports = Nodes(tmp_path), {node: (free_port(), free_port()) for node in (1, 2, 3)}
 
@@ -34,6 +34,8 @@ def test_a_voter_does_not_start_without_the_others_in_its_settings(tmp_path: pat
         if disk == "without meta.properties":
             for file in nodes.path(1, "data").glob("*meta.properties*"):
                 file.unlink()
+        elif disk == "without quorum-state":
+            state.unlink()
         elif disk == "copied":
             until(lambda: time.time() > state.stat().st_mtime + 0.2, 60, "a copy gets another creation time")
             shutil.copytree(nodes.path(1, "data").rename(tmp_path / "original"), nodes.path(1, "data"))

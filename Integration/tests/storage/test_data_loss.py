@@ -1,5 +1,6 @@
 """Damage on every replica is repaired from the backup, or reported until an operator acknowledges it."""
 
+import contextlib
 import json
 import shutil
 import time
@@ -262,6 +263,28 @@ def test_an_older_copy_of_the_only_replica_is_a_loss(start_cluster, tmp_path):
     cluster.down()
     shutil.rmtree(disk)
     shutil.copytree(tmp_path / "copy", disk)
+    cluster.up()
+    assert read(cluster) == ["copied"]
+    assert "any offsets from 1 of posts-0" in cli(cluster, "losses", code=10)
+
+
+@pytest.mark.parametrize("kind", ["files", "snapshot"])
+def test_a_copy_of_a_running_broker_with_the_only_replica_is_a_loss(start_cluster, tmp_path, kind):
+    cluster = start_cluster(tolerates_loss=True)
+    cluster.create_topic("posts", 1, 1)
+    write(cluster, "copied")
+    broker = cluster.leader("posts")
+    disk = cluster.log_directory(broker)
+    with contextlib.suppress(shutil.Error):  # Temporary files may vanish.
+        shutil.copytree(disk, tmp_path / "copy")
+    write(cluster, "later")
+    cluster.down()
+    state = disk / "__cluster_metadata-0/quorum-state"
+    until(lambda: time.time() > state.stat().st_mtime + 0.2, 60, "a copy gets another creation time")
+    disk.rename(tmp_path / "original")
+    shutil.copytree(tmp_path / "copy", disk)
+    if kind == "snapshot":
+        state.unlink()
     cluster.up()
     assert read(cluster) == ["copied"]
     assert "any offsets from 1 of posts-0" in cli(cluster, "losses", code=10)

@@ -2,6 +2,12 @@ import Metadata
 import Primitives
 import Wire
 
+extension BrokerEpoch {
+  /// The previous epoch of a broker that starts on copied files without a clean shutdown marker. Other controllers take
+  /// it for any unclean shutdown.
+  package static let uncleanCopy: BrokerEpoch = BrokerEpoch(-2)
+}
+
 extension ActiveController {
   // MARK: registration
 
@@ -62,7 +68,10 @@ extension ActiveController {
     let disks = isSameDisk.map { $0 ? Departure.Disks.kept : .lost } ?? .only(request.logDirs)
     // Each start removes the clean shutdown marker before it registers, so only an older copy has an earlier epoch.
     let previous = request.previousBrokerEpoch
-    let isStale = isSameDisk == true && version >= 3 && previous >= 0 && previous < old?.epoch.rawValue ?? 0
+    let last = old?.epoch.rawValue ?? 0
+    // The original may have kept running after such a copy, unless the whole cluster was copied with it.
+    let mayBeOlder = previous == BrokerEpoch.uncleanCopy.rawValue && Offset(last) >= configuration.copiedEnd ?? .zero
+    let isStale = isSameDisk == true && version >= 3 && (mayBeOlder || (previous >= 0 && previous < last))
     return Departure(isUnclean: !isClean && elrEnabled, disks: isStale ? .stale : disks)
   }
 

@@ -64,7 +64,7 @@ package struct QuorumStateFile {
   /// lost, this node could otherwise elect a controller without the rest. Apache Kafka refuses this, too. Call it only
   /// if the log names no voters.
   package func checkVoters(of node: BrokerID = .none, hasRecords: Bool = false) throws(QuorumStateError) {
-    guard let state = try read() else { return }
+    let state = try read() ?? QuorumState(isIncomplete: true)
     let known = storedVoters.map(\.rawValue).sorted()
     let wanted = voters.map(\.rawValue).sorted()
     guard !known.isEmpty, known != wanted, !wanted.isEmpty || known.contains(node.rawValue) else { return }
@@ -78,12 +78,31 @@ package struct QuorumStateFile {
         + "setting. To change the voters, start the cluster and use `streamsocial voters`")
   }
 
-  /// Empty if the file is missing or damaged. Apache Kafka's file has no checksum, and is never incomplete.
+  /// Stores the configured voters in a second file, so that the check survives the loss of this one. Call it after
+  /// the check.
+  package func backUpVoters() throws(FileError) {
+    let text = "{\(Self.field(of: voters))"
+    let sealed = "\(text)\(Self.checksumField)\(Self.checksum(of: text))}"
+    guard voters.count > 1 || files.exists(votersPath), soundText(at: votersPath) != sealed else { return }
+    try files.replace(votersPath, with: Array(sealed.utf8), durable: true)
+  }
+
+  private var votersPath: String { path + ".voters" }
+
+  private static func field(of voters: [BrokerID]) -> String {
+    let names = voters.map { "{\"voterId\":\($0)}" }.joined(separator: ",")
+    return "\"currentVoters\":[\(names)]"
+  }
+
+  /// Empty if both files are missing or damaged. Apache Kafka's file has no checksum, and is never incomplete.
   private var storedVoters: [BrokerID] {
     guard soundText != nil || (try? read())?.isIncomplete == false,
       let bytes = try? files.contents(of: path, limit: 1 << 20)
-    else { return [] }
-    let text = String(decoding: bytes, as: UTF8.self)
+    else { return Self.voters(in: soundText(at: votersPath) ?? "") }
+    return Self.voters(in: String(decoding: bytes, as: UTF8.self))
+  }
+
+  private static func voters(in text: String) -> [BrokerID] {
     guard let start = text.firstRange(of: "\"currentVoters\":[")?.upperBound,
       let end = text[start...].firstIndex(of: "]")
     else { return [] }
@@ -139,7 +158,9 @@ package struct QuorumStateFile {
   private static let placeField = ",\"place\":"
 
   /// The file's text if it exists and its checksum is right.
-  private var soundText: String? {
+  private var soundText: String? { soundText(at: path) }
+
+  private func soundText(at path: String) -> String? {
     guard files.exists(path), let bytes = try? files.contents(of: path, limit: 1 << 20) else { return nil }
     let text = String(decoding: bytes, as: UTF8.self)
     return Self.number("checksum", in: text) == Self.checksum(of: text) ? text : nil
@@ -166,10 +187,9 @@ package struct QuorumStateFile {
   package func write(_ state: QuorumState) throws(FileError) { try write(state, voters: voters) }
 
   private func write(_ state: QuorumState, voters: [BrokerID]) throws(FileError) {
-    let names = voters.map { "{\"voterId\":\($0)}" }.joined(separator: ",")
     let text =
       "{\"clusterId\":\"\(clusterID)\",\"leaderId\":\(state.leaderID?.rawValue ?? -1),\"leaderEpoch\":\(state.epoch),"
-      + "\"votedId\":\(state.votedFor?.id.rawValue ?? -1),\"appliedOffset\":0,\"currentVoters\":[\(names)],"
+      + "\"votedId\":\(state.votedFor?.id.rawValue ?? -1),\"appliedOffset\":0,\(Self.field(of: voters)),"
       + "\"data_version\":0\(state.isIncomplete ? "," + Self.incomplete : "")\(place ?? "")"
     try files.replace(path, durable: true) { file in
       // Our own field: when this very file was created. A copy of it is a new file.

@@ -34,7 +34,8 @@ extension BrokerConfiguration {
     // This comes before `quorum-state` exists, because a missing log next to that file counts as damage.
     let log = try MetadataLog(
       directory: folder, files: files, wasCleanShutdown: false, wallClock: { 0 }, beforeLoss: {})
-    if log.voters == nil { try file.checkVoters(of: nodeID, hasRecords: log.endOffset > .zero) }
+    // Deleting the file before this declaration is the last resort if the other voters are gone for good.
+    if log.voters == nil, file.exists { try file.checkVoters(of: nodeID, hasRecords: log.endOffset > .zero) }
     try log.declareComplete()
     try CommittedCheckpoint(in: directory.path, files).lower(to: log.endOffset)
     var state = try file.read() ?? QuorumState()

@@ -28,7 +28,7 @@ final class BrokerLifecycle {
   private let configuration: BrokerConfiguration
   private let incarnation: UUID128
   private let directoryID: UUID128
-  /// The epoch in the clean-shutdown mark. −1 after an unclean shutdown.
+  /// The epoch in the clean-shutdown mark. Negative after an unclean shutdown.
   private let previousEpoch: BrokerEpoch
   private(set) var state = BrokerState.starting
   private(set) var epoch = BrokerEpoch.none

@@ -1,4 +1,5 @@
 import BackupRounds
+import Controller
 import LogStore
 import Machine
 import Metadata
@@ -48,9 +49,10 @@ final class BrokerRole: @unchecked Sendable {
       try ListenerSecurity($0, configuration, on: loop, directory.files, secrets: machine.secrets, log: log)
     }
     let cluster = ClusterView(nodeID: configuration.nodeID, incarnation: incarnation, file: configuration.values)
+    var previousEpoch: BrokerEpoch = storage.isWhole ? directory.cleanEpoch ?? .none : .none
+    if directory.isRestored, directory.cleanEpoch == nil { previousEpoch = .uncleanCopy }
     lifecycle = BrokerLifecycle(
-      directory, controller, quorum, incarnation: cluster.incarnation,
-      previousEpoch: storage.isWhole ? directory.cleanEpoch ?? .none : .none)
+      directory, controller, quorum, incarnation: cluster.incarnation, previousEpoch: previousEpoch)
     let data = DataLoop(loop, cluster, storage, log: log)
     let calls = ControllerCalls(loop, controller, lifecycle)
     let leaders = LeaderAnswers(data)

@@ -15,6 +15,8 @@ struct NodeDirectory {
   let id: UUID128
   /// Whether the metadata's files show that they were copied. Those of a disk's snapshot do not.
   let isCopy: Bool
+  /// Whether it is a copy, or the operator has deleted `quorum-state`, which declares a restored snapshot.
+  let isRestored: Bool
   /// The broker's epoch at its last shutdown. Nil if that was not clean.
   let cleanEpoch: BrokerEpoch?
   /// For files that may use the disk's reserve: all but the partitions' logs.
@@ -70,6 +72,7 @@ struct NodeDirectory {
     if !stateFile.isOriginal { try directory.syncAfterCopy() }
     let isCopy = stateFile.isCopy
     self.isCopy = isCopy
+    isRestored = isCopy || (!stateFile.exists && committed.offsetAtStart > .zero && files.exists(metadataPath))
     if isCopy || (!isOwn && stateFile.exists) {
       log.warn(
         isCopy ? "metadata was copied or restored, and may be old" : "metadata may be another node's",
@@ -94,6 +97,7 @@ struct NodeDirectory {
       configuration, stateFile, files, wasCleanShutdown: cleanEpoch != nil, isCopy: isCopy, on: loop)
     if configuration.roles.isController, metadataLog.voters == nil {
       try stateFile.checkVoters(of: configuration.nodeID, hasRecords: metadataLog.endOffset > .zero)
+      try stateFile.backUpVoters()
     }
     // `renew` stores the configured voters, so it needs the check.
     if isCopy { try stateFile.markIncomplete() } else if configuration.roles.isController { try stateFile.renew() }
