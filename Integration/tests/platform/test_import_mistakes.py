@@ -157,6 +157,21 @@ def test_an_older_export_accepts_no_follower_whom_a_newer_one_refuses(start_clus
     assert accepts("--dry-run", 1, age=0)
 
 
+def test_a_copied_export_publishes_no_hidden_post_and_accepts_no_former_follower(start_cluster):
+    directory = start_cluster(brokers=1).directory
+    users, joined = "id,is_private,created_at\n1,{},2020-01-01\n2,f,2020-01-02\n", "3,f,2021-05-01\n"
+    posts, later = "id,user_id,text,created_at,removed\n1,2,secret,2021-03-05,{}\n", "2,2,more,2021-04-05,f\n"
+    load(directory, "--no-wait", age=600, users=users.format("t") + joined, posts=posts.format("t") + later)
+
+    def types(users):
+        follows = "user_id,target_id\n2,1\n"
+        return set(load(directory, "--dry-run", users=users, posts=posts.format("f"), follows=follows)["types"])
+
+    assert types(users.format("t")) == {"lock", "profile", "follow"}
+    assert "accept_follower" not in types(users.format("f") + joined)
+    assert {"post", "accept_follower"} <= types(users.format("t") + joined)
+
+
 @pytest.mark.parametrize("form", ["{}", "usr_{}", "0190b5a2-7c3e-4abc-8def-0123456789a{}"])
 def test_an_unknown_handle_does_not_pass_as_an_id(tmp_path, form):
     known, unknown = form.format(1), form.format(2)

@@ -145,8 +145,10 @@ public final class HistoryImport {
   }
 
   private func prepareSteps(_ files: [ImportFile], _ options: ImportOptions) throws {
-    if !options.allowsPublishing, files.contains(where: { $0.types.contains(.follow) }) {
-      try ledger.privateUsers.findOutdated(exported: files.map(\.exported).max() ?? options.now)
+    let age = try ExportAge(files, ledger, options)
+    if !options.allowsPublishing, !ledger.privateUsers.isEmpty, files.contains(where: { $0.types.contains(.follow) }) {
+      try ledger.privateUsers.findOutdated(
+        exported: files.map(\.exported).max() ?? options.now, newerUsersFiles: age.timesOfNewerUsers(than: files))
     }
     if ledger.privateUsers.hasOutdated {
       plan.notes.append(
@@ -155,7 +157,6 @@ public final class HistoryImport {
     }
     let undone = try UndoneBonds(ledger.file)
     if options.removesMissingFollowers { try ledger.missingFollowers.remove(through: undone) }
-    let age = try ExportAge(files, ledger, options)
     let edits = try LaterEdits(ledger, age, options.platform)
     self.edits = edits
     // A user's events stay in their order. So all that hides comes first, and a lock ends last.

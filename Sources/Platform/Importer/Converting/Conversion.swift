@@ -13,6 +13,7 @@ final class Conversion {
 
   private let files: [ImportFile]
   private let ledger: Ledger
+  private let age: ExportAge
   private let waiting: WaitingRows
   private let profiles: ProfileParts
   private let refusedFollows: RefusedFollows
@@ -28,6 +29,7 @@ final class Conversion {
   init(_ files: [ImportFile], _ ledger: Ledger, _ age: ExportAge, _ undone: UndoneBonds, _ edits: LaterEdits) throws {
     self.files = files
     self.ledger = ledger
+    self.age = age
     self.undone = undone
     self.edits = edits
     changedRows = ChangedRows(ledger.file, edits)
@@ -163,6 +165,9 @@ final class Conversion {
     }
     if let (id, kind) = draft.own, try ledger.isHidden(id, kind) {
       throw Mistake("id: another row with \(Mistake.quoted(id)) is hidden, here or in a newer file", isHidden: true)
+    }
+    if let (id, kind) = draft.own, try age.isOutdated(file, publishing: id, kind) {
+      throw Mistake("a newer file hides it. " + ExportAge.advice, isHidden: true)
     }
     return draft
   }

@@ -9,7 +9,8 @@ final class ExportAge {
   /// Without the ledger of earlier imports, only a file that is younger than this passes for the newest export.
   private static let freshMilliseconds: Int64 = 3_600_000
 
-  private let store: LedgerFile
+  private let ledger: Ledger
+  private var store: LedgerFile { ledger.file }
   private let options: ImportOptions
   private let lacksHistory: Bool
   /// When an import has last unsuspended each user.
@@ -23,7 +24,7 @@ final class ExportAge {
 
   init(_ files: [ImportFile], _ ledger: Ledger, _ options: ImportOptions) throws {
     compareRows = { try RowRecency(of: files, ledger, now: options.now) }
-    store = ledger.file
+    self.ledger = ledger
     self.options = options
     lacksHistory = try ledger.knows("inherited")
     var times: [UserID: Int64] = [:]
@@ -60,18 +61,22 @@ final class ExportAge {
   /// `other` is the `firstExported` of an imported file.
   func isOlder(_ file: ImportFile, than other: Int64) throws -> Bool {
     guard !options.allowsOutdated else { return false }
-    if let known = verdicts[ObjectIdentifier(file)]?[other] { return known }
     if other > file.exported, !isCopy {
       // Its modification time may be wrong, so `touch` must be able to correct it.
       try store.run(
         "DELETE FROM export_file WHERE hash = ? AND exported = ?", String(file.digest.hash), number: file.exported)
     }
-    let verdict = try other > file.firstExported || hasOlderRows(file, than: other)
+    return try other > file.firstExported || hasOlderRows(file, than: other)
+  }
+
+  func hasOlderRows(_ file: ImportFile, than other: Int64) throws -> Bool {
+    if let known = verdicts[ObjectIdentifier(file)]?[other] { return known }
+    let verdict = try !options.allowsOutdated && endsEarlier(file, than: other)
     verdicts[ObjectIdentifier(file), default: [:]][other] = verdict
     return verdict
   }
 
-  private func hasOlderRows(_ file: ImportFile, than other: Int64) throws -> Bool {
+  private func endsEarlier(_ file: ImportFile, than other: Int64) throws -> Bool {
     let rows = try recency.get()
     let changed: StaticString = "SELECT changed FROM export_file WHERE types = ? AND exported = ? ORDER BY changed DESC"
     if let own = file.lastChange,
@@ -110,6 +115,19 @@ final class ExportAge {
     if let listed { return try isOlder(file, than: listed) }
     if reactivations[user, default: .min] > file.firstExported || lacksHistory && !isFresh(file) { return true }
     return try recency.get().endsEarlier
+  }
+
+  /// Whether a file with later rows has kept the post out.
+  func isOutdated(_ file: ImportFile, publishing appID: String, _ kind: Ledger.Kind) throws -> Bool {
+    try ledger.markTime(excluding: appID, kind).map { try hasOlderRows(file, than: $0) } ?? false
+  }
+
+  /// The times of the imported users files that have later rows than this export. Call it before the conversion.
+  func timesOfNewerUsers(than files: [ImportFile]) throws -> [Int64] {
+    let list = try store.run("SELECT group_concat(DISTINCT exported) FROM profile_content") ?? ""
+    return try list.split(separator: ",").compactMap { Int64($0) }.filter { time in
+      try files.contains { try $0.types.contains(.profile) && hasOlderRows($0, than: time) }
+    }
   }
 
   private func isFresh(_ file: ImportFile) -> Bool { file.firstExported > options.now - Self.freshMilliseconds }

@@ -68,6 +68,13 @@ final class Ledger {
     return try post(appID, kind) == nil && !isHidden(appID, kind) ? key : nil
   }
 
+  /// The time of the newest file that hides a post which no import has published.
+  func markTime(excluding appID: String, _ kind: Kind) throws -> Int64? {
+    guard try column(excluding: appID, kind) != nil else { return nil }
+    let sql: StaticString = "SELECT exported FROM marked_post WHERE key = ?"
+    return try file.run(sql, "\(kind.rawValue) \(appID)").flatMap { Int64($0) }
+  }
+
   func hasMark(of appID: String, _ kind: Kind, newerThan exported: Int64) throws -> Bool {
     let sql: StaticString = "SELECT 1 FROM marked_post WHERE key = ? AND exported > ?"
     return try hasMarkedPosts && file.has(sql, "\(kind.rawValue) \(appID)", number: exported)

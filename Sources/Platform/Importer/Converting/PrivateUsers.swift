@@ -79,14 +79,19 @@ final class PrivateUsers {
 
   /// These accounts accept no followers, because the app may have removed them since the export, or because the
   /// owner has chosen the audience on the platform.
-  func findOutdated(exported: Int64) throws {
+  func findOutdated(exported: Int64, newerUsersFiles: [Int64]) throws {
     let sql: StaticString = """
       INSERT INTO outdated_user SELECT id FROM marked_user WHERE exported > ?
       AND id IN (SELECT id FROM private_user) AND id IN (SELECT user FROM newly_described)
-      UNION SELECT id FROM private_user WHERE id IN own_lock
+      UNION SELECT id FROM private_user WHERE id IN own_lock OR id IN kept_hidden
       """
     try file.run(sql, number: exported)
-    hasOutdated = file.changes > 0
+    let listed: StaticString = """
+      INSERT OR IGNORE INTO outdated_user SELECT id FROM private_user JOIN profile_content
+      ON row > id || char(9) AND row < id || char(10) WHERE exported = ? AND id IN (SELECT user FROM newly_described)
+      """
+    for time in newerUsersFiles { try file.run(listed, number: time) }
+    hasOutdated = try file.has("SELECT 1 FROM outdated_user")
   }
 
   /// Notes a pending follow, which a later export may accept.
