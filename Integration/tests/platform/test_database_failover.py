@@ -180,7 +180,7 @@ def test_an_old_primary_that_cannot_be_detected_does_not_pass_for_current(site):
     site.gateway.process.send_signal(signal.SIGCONT)
     client, timeline = GatewayClient(site.gateway.port), "/v1/users/reader/timeline"
     assert client.ask("GET", f"{timeline}?after={at}")[2].get("behind_ms") != 0
-    until(lambda: client.ask("GET", timeline)[2].get("behind_ms", 0) != 0, 60, "every response reports the lag")
+    until(lambda: client.ask("GET", timeline)[2].get("behind_ms") != 0, 60, "no response claims to be current")
 
 
 def test_an_address_that_moves_unnoticed_leads_to_no_stale_read(site):

@@ -89,9 +89,9 @@ def test_late_entries_are_counted_below_many_read_ones(gateway):
 def test_an_event_that_the_read_mark_overtakes_is_unread(gateway, cluster, reader, kind):
     own = send(gateway, "post", reader, text="a")
     start = time.time()
-    producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap})
 
     def arrive(events, dated, arrived):
+        producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap})
         for event in events:
             value = json.dumps(event | {"id": new_id(start + dated)})
             producer.produce("user-actions", value, partition=0, timestamp=int((start + arrived) * 1000))

@@ -120,6 +120,16 @@ def test_a_search_of_a_restored_log_waits_for_the_timeline(broker, stack):
     assert texts(gateway, "search?q=rain&as=1") == []
 
 
+def test_no_read_passes_for_current_while_the_brokers_are_unreachable(broker, stack):
+    own(stack, Consumer("timeline", broker, broker.directory))
+    gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
+    gateway.wait_for_consumers("users/2/posts")
+    broker.kill(1)
+    until(lambda: gateway.get("/v1/users/2/posts")["behind_ms"] != 0, 60, "the gateway notices")
+    broker.start(1)
+    until(lambda: gateway.get("/v1/users/2/posts")["behind_ms"] == 0, 120, "the results are current again")
+
+
 def test_a_block_survives_a_power_loss(broker, stack, tmp_path, monkeypatch):
     disk = stack.enter_context(CuttableDisk(tmp_path / "disk"))
     family = Family()

@@ -58,6 +58,8 @@ final class Answers {
   private let say: @Sendable (String) -> Void
   private var timer: LoopTimer?
   private let padding: ResponsePadding
+  /// Whether the log is unreachable, and may have events that `freshness` does not know.
+  var isCutOff: Bool = false
 
   var freshness = Freshness()
   /// Nil until the topics were found.
@@ -267,6 +269,7 @@ final class Answers {
     -> Int64?
   {
     let lag: Int64? = behind(sink, progress)
+    if lag == 0, isCutOff { return nil }
     guard let place, sink.topics.contains(place.partition.topic), !Self.has(place, progress) else { return lag }
     // If the gateway has not read the event from the log either, its age is unknown.
     return lag == 0 || !freshness.hasSeen(place) ? nil : lag

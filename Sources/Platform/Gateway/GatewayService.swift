@@ -50,6 +50,8 @@ final class GatewayService: @unchecked Sendable {
   private var trouble = "the gateway is searching for the cluster"
   /// Since when the gateway cannot read its own writes from the log, in Unix milliseconds.
   private var stalledSince: Int64?
+  /// The probe's second in which the brokers last reported all ends of `user-actions`.
+  private var logEndsSecond: Int = 0
 
   private static let stallMessage =
     "the gateway cannot read its own writes to user-actions; check its ACLs and quotas, and look for open transactions"
@@ -83,6 +85,7 @@ final class GatewayService: @unchecked Sendable {
       streams?.forgetErased(below: deletions.erasedBelow)
       streams?.tick()
       checkReader()
+      checkContact()
     }
     probe.afterReading = { [unowned self] in
       if writeTrouble == nil { timekeeper?.tick(reviewing: intake?.handleRaces.tick() ?? []) }
@@ -186,9 +189,13 @@ final class GatewayService: @unchecked Sendable {
     let (requests, sender) = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
     facts.askForLogEnds = { sender.yield() }
     let source = LogEnds(topic: .userActions, counts: counts, bootstrapServers: bootstrapServers, results: reader) {
-      [loop, facts] event in
+      [loop, weak self] event in
       guard case .ends(let ends, let askedAt) = event else { return }
-      loop.submit { facts.learn(ends: ends, askedAt: askedAt) }
+      guard let self else { return }
+      loop.submit { [self] in
+        facts.learn(ends: ends, askedAt: askedAt)
+        if ends.count == Int(counts[.userActions]) { logEndsSecond = probe.core.seconds }
+      }
     }
     logEnds = Task.detached { await source.askForEnds(on: requests) }
   }
@@ -196,6 +203,13 @@ final class GatewayService: @unchecked Sendable {
   private func doWithoutLog() {
     usedIDs.rivals = RivalWatch(loop, SocialReader(reader.place))
     usedIDs.rivals?.released = { [unowned self] report, isUsed in intake?.conclude([report], hasUsedID: isUsed) }
+  }
+
+  /// To its reader, an unreachable log looks idle. A failed probe proves nothing either, because it may be read-only.
+  private func checkContact() {
+    let isInDoubt: Bool = servesStreams && probe.core.writeFailure != nil
+    if isInDoubt { facts.askForLogEnds() }
+    answers.isCutOff = isInDoubt && probe.core.seconds - logEndsSecond >= ProbeCore.interval
   }
 
   private func checkReader() {
