@@ -101,6 +101,26 @@ def test_a_search_waits_for_the_timeline_if_the_views_of_a_young_log_are_lost(br
     assert texts(gateway, "search?q=rain&as=1") is None
 
 
+@pytest.mark.embedded_only
+def test_lost_views_are_noticed_although_the_coordinator_is_down_at_first(start_cluster):
+    cluster = start_cluster(properties=["offsets.topic.replication.factor=1"])
+    folder = cluster.directory / "platform"
+    with contextlib.ExitStack() as stack:
+        gateway = own(stack, Gateway(cluster.bootstrap, cluster.directory, "--create-topics"))
+        timeline = own(stack, Consumer("timeline", cluster, cluster.directory))
+        block_an_author(gateway)
+        gateway.end()
+        timeline.end()
+        shutil.rmtree(folder)
+        coordinator = cluster.coordinator("timeline")
+        cluster.kill(coordinator)
+        timeline.start()
+        until(lambda: "cannot read the committed offsets" in timeline.text(), 60, "the consumer waits")
+        cluster.start(coordinator)
+        until(lambda: list(folder.glob("timeline/*.db")), 120, "the rebuild begins")
+        assert (folder / "timeline-required").exists()
+
+
 def test_a_search_of_a_restored_log_waits_for_the_timeline(broker, stack):
     gateway = own(stack, Gateway(broker.bootstrap, broker.directory, "--create-topics"))
     gateway.kill()
@@ -147,3 +167,39 @@ def test_a_block_survives_a_power_loss(broker, stack, tmp_path, monkeypatch):
     disk.cut_power(family)
     gateway.start()
     assert texts(gateway) == []
+
+
+@pytest.mark.parametrize(
+    ("change", "path", "word"),
+    [
+        ({"type": "mute", "target_id": 2}, "users/1/timeline", "rain"),
+        ({"type": "unfollow", "target_id": 2}, "users/2/notifications", "follow"),
+        ({"type": "profile", "bio": ""}, "users/1", "Lisbon"),
+    ],
+    ids=["mute", "unfollow", "profile"],
+)
+def test_a_power_loss_brings_back_nothing_that_a_user_removed(broker, stack, tmp_path, monkeypatch, change, path, word):
+    disk = stack.enter_context(CuttableDisk(tmp_path / "disk"))
+    family = Family()
+    for name, value in family.mark.items():
+        monkeypatch.setenv(name, value)
+    for name in ("timeline", "notifications"):
+        own(stack, Consumer(name, broker, disk.place))
+    gateway = own(stack, Gateway(broker.bootstrap, disk.place))
+
+    def apply(event):
+        page = f"/v1/users/2/notifications?after={gateway.post(event)['at']}"
+        until(lambda: gateway.ask("GET", page)[2].get("behind_ms") == 0, 60, "both views have the event")
+
+    apply(post(2, "rain"))
+    apply({"type": "profile", "user_id": 1, "name": "Ada", "bio": "Lisbon"})
+    apply({"type": "follow", "user_id": 1, "target_id": 2})
+    assert word in str(gateway.get(f"/v1/{path}"))
+    subprocess.run(["sync", "--file-system", disk.place], check=True)
+    apply(change | {"user_id": 1})
+    # The second transaction begins after the first one's fsync.
+    apply({"type": "follow", "user_id": 1, "target_id": 3})
+    assert word not in str(gateway.get(f"/v1/{path}"))
+    disk.cut_power(family)
+    gateway.start()
+    assert word not in str(gateway.get(f"/v1/{path}"))
