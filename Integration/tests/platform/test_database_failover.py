@@ -132,6 +132,7 @@ def test_a_former_primary_is_rejected(site, old_primary):
         stop(site.primary)
     site.block_after_promotion()
     if old_primary == "running":
+        until(lambda: roles(site.gateway) == ["primary", "primary"], 60, "the gateway notices the promotion")
         until(lambda: posts(site.gateway) == 0, 60, "the gateway uses the new primary")
     site.standby.kill()
     if old_primary == "restarted":

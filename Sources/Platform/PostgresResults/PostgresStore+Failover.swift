@@ -50,9 +50,12 @@ extension PostgresStore {
     guard let floor = failover.withLock({ $0.floor }) else { return }
     let start = Self.requestStart.get() ?? .now
     if let checkedAt = server.checkedAt, checkedAt >= start { return }
+    var predecessor: String?
     if pool.hasPrimary {
+      let trusted: String? = failover.withLock { $0.primary }
       // A suspected primary is verified too, because that ends the trust in its predecessor.
       if !isVerified(server) {
+        predecessor = trusted
         startVerification(floor)
       } else if try !suspectsSplitBrain(on: server) {
         server.checkedAt = start
@@ -71,6 +74,8 @@ extension PostgresStore {
           : "the primary is unavailable, and the standby lacks recent blocks or deletions. Restart the primary, or promote a standby"
       )
     }
+    // The server may fail after this read, and before its verification has begun.
+    if let predecessor { failover.withLock { if $0.primary == predecessor { $0.primary = "" } } }
     server.checkedAt = start
   }
 
