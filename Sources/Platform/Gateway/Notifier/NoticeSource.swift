@@ -64,7 +64,8 @@ final class NoticeSource: Sendable {
       for number in 0..<counts[.userActions] {
         let partition = PartitionName(.userActions, number)
         if verified.partitions.contains(partition) { continue }
-        let marks = Set(results.compactMap { $0[partition] }.map { RecordMark(offset: $0.next &- 1, timestamp: $0.time) })
+        let marks = Set(
+          results.compactMap { $0[partition] }.map { RecordMark(offset: $0.next &- 1, timestamp: $0.time) })
         guard marks.allSatisfy({ (try? $0.isLost(from: partition, in: logs)) == false }) else {
           verified.nextTry = .now + .milliseconds(250)
           return false

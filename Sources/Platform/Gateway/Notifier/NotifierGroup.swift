@@ -44,7 +44,9 @@ struct NotifierGroup: Sendable {
       let stored = try await committed(admin)
       let starts = try await offsets(of: partitions, at: .earliest, admin)
       let ends = try await offsets(of: partitions, at: .latest, admin)
-      return (stored, starts, ends, try await offsets(of: partitions.filter { stored[$0] == nil }, at: .time(since), admin))
+      return (
+        stored, starts, ends, try await offsets(of: partitions.filter { stored[$0] == nil }, at: .time(since), admin)
+      )
     }
     var positions: [Int32: NotifierPosition] = [:]
     for partition in partitions {
