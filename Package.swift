@@ -259,7 +259,7 @@ let platform: [Target] = part(
   [
     library("Social", ["Primitives", "JSON"]),
     library("Visibility", ["Social", "Primitives"]),
-    library("SQLiteResults", ["Sinks", "Database", "PosixFiles", "Social", "Language", "Primitives", "Libc"]),
+    library("SQLiteResults", ["Sinks", "Database", "PosixFiles", "Social", "Language", "Primitives", "Libc", "JSON"]),
     library("PostgresResults", ["Sinks", "Database", "Postgres", "Social", "Language", "Primitives", "Libc"]),
     library("Results", ["SQLiteResults", "PostgresResults", "Sinks", "Database", "Social"]),
     library(
@@ -299,7 +299,7 @@ let platform: [Target] = part(
       [
         "WebTokens", "IdentityProviders", "WebClient", "PostgresResults",
         "Results",
-        "Feeds", "Visibility", "BrokerLogs",
+        "Feeds", "Visibility", "BrokerLogs", "Erasure", "Wire",
         "HTTPServer", "EventLoop", "Machine", "KafkaClient", "Sinks", "Database", "Social", "Signatures",
         "BrokerMetrics", "ProcessResources", "Primitives", "JSON", "CGatewayWeb", "Language", "Records", "Postgres",
       ],
@@ -545,7 +545,7 @@ let testParts: [[Target]] = [
       tests("LanguageTests", ["Language"]),
       tests("ImporterTests", ["Importer"]),
       tests("SinksTests", ["Sinks", "ConsumerSimulator"]),
-      tests("ConsumersTests", ["Feeds", "Consumers"]),
+      tests("ConsumersTests", ["Feeds", "Consumers", "KafkaTestCluster"]),
       tests("GatewayTests", ["Gateway"]),
     ]),
   part(

@@ -1,31 +1,22 @@
-import CRDKafka
 import Consumers
 import Feeds
 import Foundation
 import KafkaClient
+import KafkaTestCluster
 import Results
 import Sinks
 import Social
 import Synchronization
 import Testing
 
-/// librdkafka's own test brokers: real sockets, Kafka's protocol, topics in memory.
-private final class TestBrokers: @unchecked Sendable {
-  private let client: OpaquePointer
-  private let cluster: OpaquePointer
-  let bootstrapServers: String
-
-  init() throws {
-    client = try #require(rd_kafka_new(RD_KAFKA_PRODUCER, rd_kafka_conf_new(), nil, 0))
-    cluster = try #require(rd_kafka_mock_cluster_new(client, 3))
-    bootstrapServers = String(cString: try #require(rd_kafka_mock_cluster_bootstraps(cluster)))
-    for topic in SocialTopic.allCases { rd_kafka_mock_topic_create(cluster, topic.name, topic.partitionCount, 3) }
+/// A cluster with the platform's topics.
+private func startBrokers() async throws -> KafkaTestCluster {
+  let cluster = try await KafkaTestCluster.start(brokers: 1)
+  let admin = try await Admin.connect(to: cluster.bootstrapServers)
+  for topic in SocialTopic.allCases {
+    try await admin.createTopic(topic.name, partitions: topic.partitionCount, replicationFactor: 1)
   }
-
-  deinit {
-    rd_kafka_mock_cluster_destroy(cluster)
-    rd_kafka_destroy(client)
-  }
+  return cluster
 }
 
 /// Writes users' actions with an ordinary client.
@@ -56,7 +47,7 @@ private func patience(seconds: Int) -> @Sendable () -> Bool {
 }
 
 @Test(.timeLimit(.minutes(5))) func aConsumerContinuesFromItsFiles() async throws {
-  let brokers = try TestBrokers()
+  let brokers = try await startBrokers()
   let folder = FileManager.default.temporaryDirectory.appendingPathComponent("process-\(UUID().uuidString)").path
   defer { try? FileManager.default.removeItem(atPath: folder) }
   let process = ConsumerProcess(.searchIndex, bootstrapServers: brokers.bootstrapServers, directory: folder)
@@ -71,10 +62,11 @@ private func patience(seconds: Int) -> @Sendable () -> Bool {
     let texts = try SocialReader(directory: folder).feeds.search("", limit: 200).items.map(\.text)
     #expect(texts.sorted() == (1...users.upperBound).map { "post \($0)" }.sorted())
   }
+  await brokers.stop()
 }
 
 @Test(.timeLimit(.minutes(5))) func theConsumerOfTheFirstPartitionTrainsTheModel() async throws {
-  let brokers = try TestBrokers()
+  let brokers = try await startBrokers()
   let folder = FileManager.default.temporaryDirectory.appendingPathComponent("process-\(UUID().uuidString)").path
   defer { try? FileManager.default.removeItem(atPath: folder) }
   // Everybody who follows one of these authors follows all four. Only user 40 does not follow the last one yet.
@@ -94,6 +86,7 @@ private func patience(seconds: Int) -> @Sendable () -> Bool {
   // recommended, but lower in the list.
   let found = try SocialReader(directory: folder).feeds.recommendations(for: 40)
   #expect(found.first?.user == 4, "\(said.withLock { $0 })")
+  await brokers.stop()
 }
 
 @Test func trainingBecomesLessFrequent() {
