@@ -3,6 +3,7 @@
 import contextlib
 import json
 import shutil
+import signal
 
 import confluent_kafka
 import pytest
@@ -82,6 +83,25 @@ def test_no_event_is_skipped_if_a_truncated_log_has_grown_past_the_offset(app):
     app.write(post(3, "hello @2"))
     app.wait_until_sent()
     assert set(app.actors()) == {3}
+
+
+@pytest.mark.parametrize("restarts_first", [False, True])
+def test_running_readers_notice_a_truncation_between_two_fetches(app, restarts_first):
+    app.write(*[post(1, "lost")] * 1000, post(3, "hello @2"))
+    app.wait_until_sent()
+    if restarts_first:
+        app.gateway.end()
+        app.gateway.start()
+        until(lambda: app.gateway.ask("GET", "/health/ready")[2]["webhook"]["state"] == "sending", 60, "it has joined")
+    readers = [one.process for one in (app.gateway, *app.consumers)]
+    for reader in readers:
+        reader.send_signal(signal.SIGSTOP)
+    app.truncate_log()
+    app.write(*(post(user, "hello @2") for user in range(10, 30)), *[post(1, "new")] * 2000)
+    for reader in readers:
+        reader.send_signal(signal.SIGCONT)
+    app.wait_until_sent()
+    assert set(app.actors()) == {3, *range(10, 30)}
 
 
 def test_a_running_webhook_does_not_trust_the_views_of_a_truncated_log(app):

@@ -177,6 +177,7 @@ public struct ConsumerProcess: Sendable {
         bootstrapServers: bootstrapServers, group: membership.group, instanceID: membership.instanceID,
         topics: sink.topics.map(\.nameInCluster), onlyValues: true,
         settings: [ClientSetting("client.id", membership.clientID)] + Self.fewFetches(membership.counts))
+      try member.detectTruncations()
     } catch {
       throw .kafka(error)
     }

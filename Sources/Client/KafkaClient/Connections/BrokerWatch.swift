@@ -20,6 +20,7 @@ final class BrokerWatch: Sendable {
   private static let fewPartitions: Int32 = 300
 
   let sockets = BrokerSockets()
+  let disconnects: BrokerDisconnects = BrokerDisconnects()
   /// The producer's reports. librdkafka has one pointer for all callbacks, and it points to the watch.
   let book: DeliveryBook?
   /// Nobody waits for a consumer's failover as closely as for a producer's.

@@ -31,6 +31,7 @@ final class ConsumerQueue: Sendable {
   private let wakeUp = WakeUp()
   /// A client that is never destroyed needs its watch until the process ends.
   private let watch: Unmanaged<BrokerWatch>
+  private let disconnects: BrokerDisconnects
   private let isInGroup = Atomic(false)
   /// The partitions that the group has given to this member, if the caller answers rebalances.
   private let owned = Mutex<[Place]>([])
@@ -64,6 +65,8 @@ final class ConsumerQueue: Sendable {
     rd_kafka_conf_set_events(
       configuration, answersRebalances ? RD_KAFKA_EVENT_REBALANCE | RD_KAFKA_EVENT_ERROR : RD_KAFKA_EVENT_ERROR)
     let watch = BrokerWatch(configuration)
+    disconnects = watch.disconnects
+    disconnects.observe(configuration)
     defer { withExtendedLifetime(watch) {} }
     let client = try ClientConfiguration.client(RD_KAFKA_CONSUMER, configuration, security, own: settings)
     rd_kafka_poll_set_consumer(client)
@@ -126,6 +129,8 @@ final class ConsumerQueue: Sendable {
       if let offsets { try self.list(offsets) } else { nil }
     defer { if let list { rd_kafka_topic_partition_list_destroy(list) } }
     try withClient { client throws(ClientError) in
+      noteDisconnects()
+      control.truncations?.assign(offsets ?? [:])
       let error = Assignment.replace(of: client, with: list)
       guard error == RD_KAFKA_RESP_ERR_NO_ERROR else { throw ClientError(error, doing: action) }
     }
@@ -247,7 +252,7 @@ final class ConsumerQueue: Sendable {
       let code = message.pointee.err
       if code == RD_KAFKA_RESP_ERR_NO_ERROR {
         if control.drops(place, at: message.pointee.offset) { return nil }
-        return .record(place, Consumer.record(message, topics[topic], onlyValue: onlyValues))
+        return record(message, of: place)
       }
       return failure(Self.kind(code), place, ClientError(code, doing: "read"))
     case RD_KAFKA_EVENT_REBALANCE:
@@ -263,6 +268,20 @@ final class ConsumerQueue: Sendable {
     default: return nil
     }
   }
+
+  private func record(_ message: UnsafePointer<rd_kafka_message_t>, of place: Place) -> Event? {
+    noteDisconnects()
+    switch control.checkForTruncation(place, message) {
+    case .deliver: return .record(place, Consumer.record(message, topics[place.topic], onlyValue: onlyValues))
+    case .drop, .seek: return nil
+    case .truncated:
+      let reason: String = "\(topics[place.topic])-\(place.partition) may have been truncated"
+      let error = ClientError(code: RD_KAFKA_RESP_ERR_OFFSET_OUT_OF_RANGE.rawValue, reason)
+      return .failed(.init(.offsetOutOfRange, place, error))
+    }
+  }
+
+  private func noteDisconnects() { disconnects.drain { control.truncations?.noteDisconnect(from: $0) } }
 
   private func error(_ event: OpaquePointer, _ client: OpaquePointer) -> Event? {
     let code = rd_kafka_event_error(event)

@@ -92,6 +92,13 @@ public final class GroupMember: Sendable {
       ] + settings, security)
   }
 
+  /// Also reports `offsetOutOfRange` if a failover has replaced a record that was read. Call it before `start(at:)`.
+  package func detectTruncations() throws(ClientError) {
+    try queue.withControl { control throws(ClientError) in
+      control.truncations = TruncationCheck(topics: queue.topics.count)
+    }
+  }
+
   /// All events, until the member is closed or the task is cancelled.
   public var events: Events { Events(queue: queue) }
 

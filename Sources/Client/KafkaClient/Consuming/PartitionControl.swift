@@ -24,6 +24,8 @@ final class PartitionControl: @unchecked Sendable {
   private var seeks: [Place: Seek] = [:]
   /// Partitions that librdkafka has given up, because their logs do not have the offset. It ignores seeks in them.
   private var outOfRange: Set<Place> = []
+  /// Nil if the consumer does not check for truncations.
+  var truncations: TruncationCheck?
 
   init(_ client: OpaquePointer, _ topics: [String]) {
     self.client = client
@@ -48,6 +50,7 @@ final class PartitionControl: @unchecked Sendable {
   /// The partition's log does not have the offset. Returns true if a seek waited, and the partition continues there.
   func recoversFromOutOfRange(_ place: Place) -> Bool {
     outOfRange.insert(place)
+    truncations?.fail(place)
     guard let seek = seeks[place], !seek.isDone else { return false }
     return (try? assignAgain(place, at: seek.offset)) != nil
   }
@@ -93,6 +96,18 @@ final class PartitionControl: @unchecked Sendable {
     let isOvertaken = move(place, to: target) == RD_KAFKA_RESP_ERR__OUTDATED
     if isDue || isOvertaken { seeks[place] = Seek(offset: target, isDone: !isOvertaken) }
     return true
+  }
+
+  /// Decides about a record that has arrived, and performs the seek if one is needed.
+  func checkForTruncation(_ place: Place, _ message: UnsafePointer<rd_kafka_message_t>) -> TruncationCheck.Decision {
+    let decision: TruncationCheck.Decision? = truncations?.decide(
+      place, offset: message.pointee.offset, timestamp: rd_kafka_message_t.timestamp(of: message),
+      broker: rd_kafka_message_broker_id(message))
+    if case .seek(let offset) = decision, move(place, to: offset) != RD_KAFKA_RESP_ERR_NO_ERROR {
+      truncations?.fail(place)
+      return .truncated
+    }
+    return decision ?? .deliver
   }
 
   private func assignAgain(_ place: Place, at offset: Int64) throws(ClientError) {

@@ -68,6 +68,7 @@ final class NotificationSender {
   private func sendAsMember() throws {
     forgetPartitions()
     let member = try group.join(since: since)
+    try member.detectTruncations()
     let watch = Task.detached { [source, group] in await source.watchLog(on: group.bootstrapServers) }
     defer {
       watch.cancel()
@@ -101,7 +102,7 @@ final class NotificationSender {
         source.verifyResultsAgain()
         report.state = .sending
         report.failure = nil
-        try member.start(at: Self.places(outbox.positions))
+        try member.start(at: Self.places(positions.mapValues(\.fetchOffset)))
       case .revoked:
         commit(member)
         forgetPartitions()
@@ -114,6 +115,7 @@ final class NotificationSender {
   }
 
   private func add(_ consumed: ConsumedRecord, of partition: Int32) {
+    guard consumed.offset >= outbox.positions[partition, default: 0] else { return }
     let record = LogRecord(offset: consumed.offset, timestamp: consumed.timestamp, value: consumed.value ?? [])
     marks[partition] = RecordMark(offset: record.offset, timestamp: record.timestamp)
     var event: Event?

@@ -64,7 +64,8 @@ struct NotifierGroup: Sendable {
       if offset != wanted.offset {
         say("\(Self.place(partition)) no longer has offset \(wanted.offset); notifications continue at \(offset)")
       }
-      var mark: RecordMark? = isTruncated ? nil : wanted.mark
+      let isDeleted: Bool = wanted.mark?.offset ?? 0 < starts[partition, default: 0]
+      var mark: RecordMark? = isTruncated || isDeleted ? nil : wanted.mark
       if mark == nil, offset > starts[partition, default: 0] { mark = try .read(at: offset - 1, of: name, in: logs) }
       positions[partition] = NotifierPosition(offset: offset, mark: mark)
     }

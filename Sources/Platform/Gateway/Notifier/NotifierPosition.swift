@@ -3,6 +3,9 @@ struct NotifierPosition: Sendable {
   var offset: Int64
   /// The record before `offset`, or a later one. While the log has it, no earlier record was replaced.
   var mark: RecordMark?
+
+  /// Includes the marked record, because the client can only detect the truncation of a record that it has read.
+  var fetchOffset: Int64 { min(offset, mark?.offset ?? offset) }
 }
 
 extension NotifierPosition {
