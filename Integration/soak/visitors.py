@@ -1,7 +1,10 @@
 """Activities that come and go in a cluster: topics, groups, and moving replicas."""
 
+import contextlib
+import sys
 import threading
 import time
+import traceback
 
 import confluent_kafka
 import kafka
@@ -37,11 +40,17 @@ class Visitor(threading.Thread):
     def check(self):
         if self.failure:
             raise AssertionError(f"{type(self).__name__} {self.visits}: {self.failure}") from self.failure
-        assert not self.is_alive(), f"{type(self).__name__} did not end"
+        if self.is_alive():
+            stack = "".join(traceback.format_stack(sys._current_frames()[self.ident]))
+            raise AssertionError(f"{type(self).__name__} did not end:\n{stack}")
         return self.told.format(self.visits)
 
     def admin(self):
         return AdminClient(client_settings(self.servers))
+
+    def python_admin(self):
+        servers = self.servers.split(",")
+        return contextlib.closing(kafka.KafkaAdminClient(bootstrap_servers=servers, request_timeout_ms=15_000))
 
 
 def patiently(what, action, limit=90):
@@ -136,12 +145,10 @@ class Groups(Visitor):
         patiently(f"{group}: deleting", lambda: self.delete(group))
 
     def delete(self, group):
-        admin = self.admin()  # The variable keeps it alive until its answer.
-        try:
-            admin.delete_consumer_groups([group], request_timeout=15)[group].result()
-        except confluent_kafka.KafkaException as error:
-            if error.args[0].code() != confluent_kafka.KafkaError.GROUP_ID_NOT_FOUND:
-                raise
+        # librdkafka 2.16 corrupts a reference count if the coordinator dies during an admin request.
+        with self.python_admin() as admin:
+            result = admin.delete_groups([group])[group]
+        assert result in ("OK", "GroupIdNotFoundError"), result
 
 
 class Moves(Visitor):
@@ -163,8 +170,5 @@ class Moves(Visitor):
         patiently(f"moving {place}", lambda: self.move(place, wanted))
 
     def move(self, place, brokers):
-        admin = kafka.KafkaAdminClient(bootstrap_servers=self.servers.split(","), request_timeout_ms=15_000)
-        try:
+        with self.python_admin() as admin:
             admin.alter_partition_reassignments({place: brokers})
-        finally:
-            admin.close()
