@@ -37,8 +37,8 @@ package struct PowerSimulation: WorldPreset {
     NodeFlaw("a copied directory is not synced", noticedBy: losses) { $0.copiesDirectory = true },
     NodeFlaw("a leader with a hung fsync keeps its partitions", noticedBy: ["J7"]) { $0.hangsDisk = true },
     NodeFlaw("a checkpoint flushes no log", noticedBy: losses),
-    NodeFlaw("retention leaves no durable segment", noticedBy: losses, shortSegments),
-    NodeFlaw("hidden records count as flushed", noticedBy: losses),
+    NodeFlaw("retention leaves no durable segment", noticedBy: losses, expiringLogs),
+    NodeFlaw("hidden records count as flushed", noticedBy: losses, frequentDeletions),
     NodeFlaw("an emptied log is closed without a sync", noticedBy: losses.union(["J3"])),
     NodeFlaw("the journal does not record cuts", noticedBy: ["J3"]) {
       $0.replace(.reassign, every: 100)
@@ -61,9 +61,24 @@ package struct PowerSimulation: WorldPreset {
     world.safetyPhase = .seconds(2)
   }
 
-  @Sendable private static func shortSegments(_ world: inout NodeWorld) {
+  /// Retention often deletes the only segment of a log.
+  @Sendable private static func expiringLogs(_ world: inout NodeWorld) {
     manyTrials(&world)
-    world.settings.append("log.roll.ms=20")
+    world.safetyPhase = .seconds(5)
+    world.disturbances = []
+    world.add(.produce, every: 100)
+    world.settings += [
+      "log.retention.ms=1", "log.retention.check.interval.ms=10", "log.flush.offset.checkpoint.interval.ms=500",
+    ]
+  }
+
+  /// The log start offset often moves into an unflushed segment just before a checkpoint.
+  @Sendable private static func frequentDeletions(_ world: inout NodeWorld) {
+    manyTrials(&world)
+    world.disturbances = []
+    world.add(.produce, every: 20)
+    world.add(.deleteRecords, every: 20)
+    world.settings += ["log.roll.ms=100", "log.flush.offset.checkpoint.interval.ms=50"]
   }
 }
 
