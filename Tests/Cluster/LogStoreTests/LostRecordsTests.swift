@@ -174,14 +174,45 @@ extension LogStore {
   #expect(try segments.flatMap { try bench.disk.contents(of: "logs/posts-0/" + $0) } == before)
 }
 
+extension PartitionLog {
+  /// Replicates a batch that follows a compaction gap.
+  fileprivate func copyBatch(at offset: Int64) throws {
+    var builder = RecordBatchBuilder(baseOffset: Offset(offset), leaderEpoch: .zero)
+    builder.append(key: nil, value: [1], timestamp: 0)
+    _ = try builder.build().withUnsafeBytes { try appendAsFollower($0, now: 0) }
+  }
+}
+
 @Test(arguments: [false, true]) func aCompactionGapBeforeTheLastBatchStays(isClean: Bool) throws {
   let bench = try JournalBench()
   let log = try bench.makeLog()
   try log.add("one")
-  var builder = RecordBatchBuilder(baseOffset: Offset(257), leaderEpoch: .zero)
-  builder.append(key: nil, value: [1], timestamp: 0)
-  _ = try builder.build().withUnsafeBytes { try log.appendAsFollower($0, now: 0) }
+  try log.copyBatch(at: 257)
   if isClean { bench.stop() }
+  try bench.start()
+  #expect(bench.foundLog()?.logEndOffset == Offset(258))
+}
+
+/// The checkpoint is where the last batch would end without the gap.
+@Test(arguments: [LogDirectory.Checkpoint.replication, .recoveryPoint])
+func aCheckpointWithinACompactionGapMovesNoBatch(checkpoint: LogDirectory.Checkpoint) throws {
+  let bench = try JournalBench()
+  let log = try bench.makeLog()
+  try log.add("one")
+  try log.copyBatch(at: 257)
+  try bench.directory.write(checkpoint, [TopicPartition("posts", PartitionID(0)): Offset(2)])
+  try bench.start()
+  #expect(bench.foundLog()?.logEndOffset == Offset(258))
+}
+
+/// The process dies before the journal has the truncation.
+@Test func aTruncatedBatchInTheJournalMovesNoBatch() throws {
+  let bench = try JournalBench()
+  let log = try bench.makeLog()
+  try log.add("one", "two")
+  bench.run()
+  try log.truncate(to: Offset(1))
+  try log.copyBatch(at: 257)
   try bench.start()
   #expect(bench.foundLog()?.logEndOffset == Offset(258))
 }

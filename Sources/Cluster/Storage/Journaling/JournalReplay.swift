@@ -91,8 +91,8 @@ package struct JournalReplay {
     }
   }
 
-  package func hasBatch(endingAt end: Offset, of name: TopicPartition, topic: TopicID) -> Bool {
-    partitions[name].map { $0.topic == topic && $0.hasBatch(endingAt: end) } ?? false
+  package func crc(ofBatchEndingAt end: Offset, of name: TopicPartition, topic: TopicID) -> UInt32? {
+    partitions[name].flatMap { $0.topic == topic ? $0.crc(ofBatchEndingAt: end) : nil }
   }
 
   /// Adds the batches that a log lacks. It has just been opened.

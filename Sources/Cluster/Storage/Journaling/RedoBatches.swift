@@ -12,6 +12,7 @@ struct RedoBatches {
     let after: (offset: Offset, epoch: LeaderEpoch)
     let offsets: Range<Offset>
     let epoch: LeaderEpoch
+    let crc: UInt32
     let bytes: ArraySlice<UInt8>
   }
 
@@ -26,7 +27,7 @@ struct RedoBatches {
   /// Whether the log had no other records.
   var isWholeLog: Bool { batches.first?.after.offset == .zero }
 
-  func hasBatch(endingAt end: Offset) -> Bool { batches.reversed().contains { $0.offsets.upperBound == end } }
+  func crc(ofBatchEndingAt end: Offset) -> UInt32? { batches.last { $0.offsets.upperBound == end }?.crc }
 
   mutating func add(_ entry: JournalEntry) {
     if entry.isTruncation {
@@ -50,7 +51,7 @@ struct RedoBatches {
       while let (header, bytes) = try? sequence.next(), header.baseOffset < header.nextOffset {
         let slice = entry.batches.prefix(sequence.position).suffix(bytes.count)
         let offsets = header.baseOffset..<header.nextOffset
-        batches.append(Batch(after: after, offsets: offsets, epoch: header.leaderEpoch, bytes: slice))
+        batches.append(Batch(after: after, offsets: offsets, epoch: header.leaderEpoch, crc: header.crc, bytes: slice))
         after = (header.nextOffset, header.leaderEpoch)
       }
     }

@@ -157,13 +157,8 @@ extension LogStore {
         recovery: LogRecovery(keepsGaps: true, repairs: true, isIntact: isIntact, isListed: isListed), now: wallClock)
     }
     var opened = try recover(wasCleanShutdown: wasCleanShutdown)
-    // A checkpoint beyond the gap means that it may be older, and the result of compaction.
-    let checkpointed = max(
-      recoveryPoint, checkpoints.highWatermarksAtStart[name] ?? .zero, checkpoints.offsets(in: .cleaner)[name] ?? .zero)
-    let isKnown = hasGapMarkers && !wasCleanShutdown && checkpoints.isWhole
-    let corrected = try opened.correctLastBaseOffset(appendedFrom: isKnown ? checkpointed : nil) { end in
-      end == recoveryPoint || end == checkpoints.highWatermarksAtStart[name]
-        || replay.hasBatch(endingAt: end, of: name, topic: topic)
+    let corrected = try correctLastBaseOffset(of: opened, name, hasGapMarkers: hasGapMarkers) {
+      replay.crc(ofBatchEndingAt: $0, of: name, topic: topic)
     }
     if let corrected {
       log.warn("last batch had a corrupt base offset, which is corrected", "partition=\(name) offset=\(corrected)")
@@ -180,5 +175,23 @@ extension LogStore {
     opened.durableStart = min(opened.logStartOffset, checkpoints.offsets(in: .logStart)[name] ?? .zero)
     open[name] = opened
     return opened
+  }
+
+  /// - Parameter journaledCRC: the checksum of the journal's batch that ends at an offset.
+  private func correctLastBaseOffset(
+    of opened: PartitionLog, _ name: TopicPartition, hasGapMarkers: Bool, journaledCRC: (Offset) -> UInt32?
+  ) throws(LogError) -> Offset? {
+    let ends = [checkpoints.offsets(in: .recoveryPoint)[name], checkpoints.highWatermarksAtStart[name]].compactMap {
+      $0
+    }
+    guard !ends.contains(opened.logEndOffset), journaledCRC(opened.logEndOffset) == nil else { return nil }
+    // A checkpoint beyond the gap means that it may be older, and the result of compaction.
+    let checkpointed = ends.reduce(checkpoints.offsets(in: .cleaner)[name] ?? .zero, max)
+    let isKnown = hasGapMarkers && !wasCleanShutdown && checkpoints.isWhole
+    return try opened.correctLastBaseOffset(appendedFrom: isKnown ? checkpointed : nil) { batch, end in
+      // After a crash, a stale checkpoint may point into a gap that was replicated from a compacted leader.
+      let trustsCheckpoints = wasCleanShutdown || (hasGapMarkers && !opened.hasGapMarker)
+      return journaledCRC(end) == batch.crc || (trustsCheckpoints && ends.contains(end))
+    }
   }
 }
