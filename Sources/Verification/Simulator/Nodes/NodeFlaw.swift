@@ -32,7 +32,9 @@ extension NodeSimulation {
     NodeFlaw("the high watermark does not wait for the last follower", noticedBy: ["P3", "P4"]),
     NodeFlaw("records commit with too few in-sync replicas", noticedBy: ["P3", "P4"]),
     NodeFlaw("a follower joins the ISR without the committed records", noticedBy: ["P3", "P4"]),
-    NodeFlaw("a leader compares only the length of a follower's log", noticedBy: ["P3", "P4", "P5", "P11"], manyCuts),
+    // A diverged follower may also stay out of the ISR.
+    NodeFlaw(
+      "a leader compares only the length of a follower's log", noticedBy: ["P3", "P4", "P5", "P11", "P20"], manyCuts),
     NodeFlaw("a follower counts its whole log as committed", noticedBy: ["P5", "P6", "P7"], manyCuts),
     // Groups
     NodeFlaw("groups are served before they are loaded", noticedBy: ["G2", "G3", "G4", "T5"]),

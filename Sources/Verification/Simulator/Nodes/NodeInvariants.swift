@@ -437,6 +437,14 @@ final class NodeInvariants {
     committed.mapValues { ($0.end, $0.latest) }
   }
 
+  /// Whether the batch was committed, and retention or DeleteRecords has removed it since.
+  func wasDeleted(_ sent: RecordBatchHeader, _ topic: String, _ partition: Int32) -> Bool {
+    guard let id = image.topicID(topic), let known = committed[TopicIDPartition(id, PartitionID(partition))] else {
+      return false
+    }
+    return known.batches.contains { $0.crc == sent.crc && $0.nextOffset <= known.start }
+  }
+
   func committedEnd(_ topic: String, _ partition: Int32) -> Offset {
     image.topicID(topic).flatMap { committed[TopicIDPartition($0, PartitionID(partition))]?.end } ?? .zero
   }

@@ -223,9 +223,21 @@ final class SimulatedProducer {
       return sendOn()
     }
     clients.invariants.counters.refusedProduces += 1
+    // As in Kafka, a replica that rebuilds its producer state from the log cannot deduplicate a deleted batch.
+    if row?.errorCode == ErrorCode.outOfOrderSequenceNumber.rawValue, let id, wasDeleted(batch) {
+      return beginEpoch(after: id)
+    }
     batches[index].isUnderWay = false
     mustSendAgain = true
     clients.refresh()
     if !isResting { rest() }
+  }
+
+  private func wasDeleted(_ batch: Batch) -> Bool {
+    batch.bytes.withUnsafeBytes { bytes in
+      var sequence = RecordBatchSequence(bytes)
+      guard let (header, _) = try? sequence.next() else { return false }
+      return clients.invariants.wasDeleted(header, topic, partition)
+    }
   }
 }
