@@ -223,7 +223,8 @@ final class NodeInvariants {
     let (mark, end) = (replica.highWatermark, replica.log.logEndOffset)
     let isNewLeader = replica.isLeader && (!state.isLeader || state.leaderEpoch != replica.leaderEpoch)
     require(
-      end >= state.highWatermark, "P6: node \(index + 1) truncated \(replica.name) to \(end) < \(state.highWatermark)")
+      end >= state.highWatermark || (state.highWatermark == state.start && isEmptyMirror(replica)),
+      "P6: node \(index + 1) truncated \(replica.name) to \(end) < \(state.highWatermark)")
     require(
       mark >= state.highWatermark || !replica.isLeader || isNewLeader,
       "P8: leader \(index + 1) of \(replica.name) moved its high watermark from \(state.highWatermark) to \(mark)")
@@ -309,12 +310,16 @@ final class NodeInvariants {
     }
   }
 
+  /// An empty mirror moves its start and high watermark to the source's log start offset. That commits no record, so
+  /// the next leader may begin lower.
+  private func isEmptyMirror(_ replica: Node.Replica) -> Bool {
+    committed[replica.id]?.end ?? .zero == .zero && image.mark(ofTopic: replica.name.topic) != nil
+  }
+
   private func advanced(_ replica: Node.Replica, _ state: inout Seen, _ index: Int) {
     let mark = replica.highWatermark
     let known = committed[replica.id]?.end ?? .zero
-    // A new copy begins where its source's log does. That commits no record.
-    let isEmptyCopy =
-      known == .zero && mark == replica.log.logStartOffset && image.mark(ofTopic: replica.name.topic) != nil
+    let isEmptyCopy = mark == replica.log.logStartOffset && isEmptyMirror(replica)
     if mark > known, !isEmptyCopy {
       let isFromBackup = isRestored && known == .zero
       guard replica.isLeader || state.isLeader || givenAway[replica.id] != nil || isFromBackup else {
