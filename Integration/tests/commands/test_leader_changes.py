@@ -47,12 +47,22 @@ class Proxy(socketserver.StreamRequestHandler):
 
     def with_fault(self, request, response):
         key, version = struct.unpack_from(">hh", request)
+        if key == FetchResponse.API_KEY and self.server.stale_fetches:
+            self.server.stale_fetches -= 1
+            return with_stale_high_watermark(response, version)
         kind, code = self.server.faults.pop(key, (None, None))
         if kind is None:
             return response
         message = kind.decode(response, version=version, header=True)
         ROWS[kind](message).error_code = code
         return bytes(message.encode(header=True))
+
+
+def with_stale_high_watermark(response, version):
+    message = FetchResponse.decode(response, version=version, header=True)
+    row = ROWS[FetchResponse](message)
+    row.high_watermark, row.last_stable_offset, row.records = 0, 0, b""
+    return bytes(message.encode(header=True))
 
 
 def read_frame(stream):
@@ -72,7 +82,7 @@ def proxy(scratch):
     port, controller = free_port(), free_port()
     proxy = socketserver.ThreadingTCPServer(("127.0.0.1", 0), Proxy)
     proxy.target, proxy.daemon_threads, proxy.faults = ("127.0.0.1", port), True, {}
-    proxy.dropped_api = None
+    proxy.dropped_api, proxy.stale_fetches = None, 0
     proxy.address = f"127.0.0.1:{proxy.server_address[1]}"
     nodes = Nodes(scratch)
     nodes.configure(
@@ -124,6 +134,13 @@ def test_a_leader_change_does_not_change_the_output(proxy, command, kind, code):
     proxy.faults = {kind.API_KEY: (kind, code)}
     assert output(proxy, command) == expected
     assert not proxy.faults
+
+
+@pytest.mark.parametrize("options", [[], ["--group", "late"]])
+def test_consume_does_not_stop_at_a_stale_high_watermark(proxy, monkeypatch, options):
+    monkeypatch.setattr(proxy, "stale_fetches", 2)
+    assert ok(PROGRAM, "consume", "posts", "-e", "--values", *options, "-b", proxy.address).text == "hello\n"
+    assert proxy.stale_fetches == 0
 
 
 @pytest.mark.long

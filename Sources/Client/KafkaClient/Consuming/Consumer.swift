@@ -67,6 +67,7 @@ public final class Consumer: Sendable {
   }
 
   private let queue: ConsumerQueue
+  private let ends: PartitionEnds
   private let onTrouble: (@Sendable (ClientError) -> Void)?
 
   /// Joins the group, which assigns the topics' partitions to its members.
@@ -81,6 +82,7 @@ public final class Consumer: Sendable {
     onTrouble: (@Sendable (ClientError) -> Void)? = nil
   ) throws(ClientError) {
     self.onTrouble = onTrouble
+    ends = PartitionEnds(bootstrapServers: bootstrapServers, security: security)
     queue = try ConsumerQueue(
       bootstrapServers: bootstrapServers, topics: topics, answersRebalances: false,
       settings: [
@@ -112,6 +114,7 @@ public final class Consumer: Sendable {
     onTrouble: (@Sendable (ClientError) -> Void)? = nil
   ) throws(ClientError) {
     self.onTrouble = onTrouble
+    ends = PartitionEnds(bootstrapServers: bootstrapServers, security: security)
     var topics: [String] = []
     for (topic, _) in partitions where !topics.contains(topic) { topics.append(topic) }
     queue = try ConsumerQueue(
@@ -163,8 +166,16 @@ public final class Consumer: Sendable {
   }
 
   /// Blocks this thread until the next event. Nil after the timeout. Throws permanent errors.
-  package func next(timeoutMilliseconds: Int32) throws(ClientError) -> Event? {
-    try queue.next(timeoutMilliseconds: timeoutMilliseconds) { Self.event($0, queue) }?.get()
+  ///
+  /// - Parameter confirmsEnds: reports a partition's end only if no older acknowledged record follows it.
+  package func next(timeoutMilliseconds: Int32, confirmsEnds: Bool = true) throws(ClientError) -> Event? {
+    let confirmed = ends.poll { assignment.map { TopicPartition($0.topic, PartitionID($0.partition)) } }
+    if let confirmed { return confirmed }
+    return try queue.next(timeoutMilliseconds: timeoutMilliseconds) { event -> Result<Event, ClientError>? in
+      guard confirmsEnds, case .end(let place, let offset) = event else { return Self.event(event, queue) }
+      ends.add(TopicPartition(queue.topics[place.topic], PartitionID(place.partition)), fetchedEnd: offset)
+      return nil
+    }?.get()
   }
 
   /// Marks a record as processed. The next commit includes it. A loop over `records` needs this only before it ends,
@@ -245,7 +256,7 @@ public final class Consumer: Sendable {
   private static func event(_ event: ConsumerQueue.Event, _ queue: ConsumerQueue) -> Result<Event, ClientError>? {
     switch event {
     case .record(_, let record): return .success(.record(record))
-    case .end(let place): return .success(.end(topic: queue.topics[place.topic], partition: place.partition))
+    case .end(let place, _): return .success(.end(topic: queue.topics[place.topic], partition: place.partition))
     case .assigned, .revoked: return nil
     case .failed(let failure):
       switch rd_kafka_resp_err_t(failure.error.code) {

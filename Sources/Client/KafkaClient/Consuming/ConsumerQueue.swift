@@ -12,7 +12,7 @@ final class ConsumerQueue: Sendable {
   enum Event {
     case record(Place, ConsumedRecord)
     /// The present end of this partition.
-    case end(Place)
+    case end(Place, offset: Int64)
     case assigned([Place])
     case revoked
     case failed(GroupMember.Failure)
@@ -296,8 +296,8 @@ final class ConsumerQueue: Sendable {
       index(found.pointee.topic).map { Place(topic: $0, partition: found.pointee.partition) }
     }
     if code == RD_KAFKA_RESP_ERR__PARTITION_EOF {
-      guard let place, !control.drops(place, at: nil) else { return nil }
-      return .end(place)
+      guard let partition, let place, !control.drops(place, at: nil) else { return nil }
+      return .end(place, offset: partition.pointee.offset)
     }
     var kind = Self.kind(code)
     if rd_kafka_event_error_is_fatal(event) != 0 {

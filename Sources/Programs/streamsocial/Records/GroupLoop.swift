@@ -48,7 +48,7 @@ struct GroupLoop: Sendable {
     reading: while !stop.isRaised {
       output.storeOffsets()
       let event: Consumer.Event?
-      do throws(ClientError) { event = try consumer.next(timeoutMilliseconds: 100) } catch {
+      do throws(ClientError) { event = try consumer.next(timeoutMilliseconds: 100, confirmsEnds: stopsAtEnd) } catch {
         guard error.cause == .refused(.unknownTopicOrPartition), !stopsAtEnd else { throw error }
         return printer
       }

@@ -40,7 +40,7 @@ struct GroupOutput {
       let isOver = stop.isRaised || WorkerOutput.standard.hasLostReader
       storeOffsets()
       // Keeps the member in its group. Further records are not committed, so they come again.
-      _ = try? consumer.next(timeoutMilliseconds: 0)
+      _ = try? consumer.next(timeoutMilliseconds: 0, confirmsEnds: false)
       return isOver || unread.isEmpty
     }
   }
