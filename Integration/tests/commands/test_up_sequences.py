@@ -246,6 +246,8 @@ class Operator:
 
     def values(self, topic):
         """kcat verifies no checksums, and reconnects when a broker restarts to repair its log."""
+        # As with Kafka, kcat would stop at a new leader's stale high watermark. This waits until it has caught up.
+        self.command("consume", topic, "--offset", "end", "--exit-at-end")
         return ok("kcat", "-CEqe", "-X", "fetch.wait.max.ms=10", "-b", self.cluster.bootstrap, "-t", topic).text
 
     def founding_options(self):
