@@ -500,6 +500,7 @@ def test_a_gateway_that_may_not_read_erasures_reports_them_as_unknown(provider, 
         login = ["-b", node.servers, "--command-config", client_file(tmp_path, provider, "app")]
         machine.ok("platform", "--detach", "--gateway-port", machine.gateway.port, *login)
         post = machine.gateway.post({"type": "post", "user_id": 7, "text": "regretted"})["post_id"]
+        until(lambda: machine.gateway.ask("GET", f"/v1/posts/{post}")[0] == 200, 60, "the results have the post")
         machine.gateway.post({"type": "delete", "user_id": 7, "post_id": post})
         until(lambda: (erasure() or {}).get("oldest_deletion"), 60, "the deletion is pending")
         machine.ok("erase", "--now", "-b", node.open_servers)
