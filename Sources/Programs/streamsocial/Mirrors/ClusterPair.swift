@@ -21,9 +21,13 @@ struct ClusterPair {
   /// The source as the mirror, and this cluster as its source.
   var reversed: ClusterPair { ClusterPair(here: source, source: here, timeoutMilliseconds: timeoutMilliseconds) }
 
-  func run<Machine: Procedure>(_ procedure: Machine) throws -> Machine {
+  /// An error from `afterEffect` fails that effect.
+  func run<Machine: Procedure>(
+    _ procedure: Machine, afterEffect: @escaping (ProcedureEffect) throws -> Void = { _ in }
+  ) throws -> Machine {
     let runner = ProcedureRunner(
       here: here.link, source: source.link, on: workstation, timeoutMilliseconds: timeoutMilliseconds)
+    runner.afterEffect = afterEffect
     defer { workstation.clearProgress() }
     do { return try runner.run(procedure) } catch let error as TakeoverError {
       let advice = error.next.map { side, words in

@@ -1,6 +1,7 @@
 import CommandLineTool
 import JSON
 import Mirroring
+import Primitives
 import Security
 import Settings
 import Takeover
@@ -14,10 +15,15 @@ struct MirrorRejoin {
   init(_ definition: MirrorDefinition, _ pair: ClusterPair, discards: Bool, keepsDeleted: Bool, depth: ComparisonDepth)
     throws
   {
-    let rejoin = try pair.run(
-      Rejoin(
-        definition, discards: discards, keepsDeleted: keepsDeleted, depth: depth,
-        timeoutMilliseconds: pair.timeoutMilliseconds))
+    let procedure = Rejoin(
+      definition, discards: discards, keepsDeleted: keepsDeleted, depth: depth,
+      timeoutMilliseconds: pair.timeoutMilliseconds)
+    let rejoin = try pair.run(procedure) { effect in
+      // The truncation follows the save. It needs no --discard if it removes only transaction markers.
+      guard case .saveRecords(let ranges) = effect, discards || pair.workstation.saved.count == 0 else { return }
+      let topics = Set(ranges.filter { !$0.value.isEmpty }.keys.map(\.topic))
+      try RunningPlatform(pair: pair, truncatedTopics: topics).requireStopped()
+    }
     enrolment = rejoin.enrolment
     outcome = rejoin.outcome
     saved = pair.workstation.saved
