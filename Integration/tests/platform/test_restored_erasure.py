@@ -1,6 +1,9 @@
 """SQLite views that are restored from before an erasure have the erased text again."""
 
+import contextlib
+import json
 import shutil
+import sqlite3
 
 import pytest
 
@@ -13,9 +16,22 @@ from tests.platform.single_broker import broker as broker
 from tests.platform.single_broker import stack as stack
 
 
+def remove_serials(platform):
+    """Leaves the views as an erasure by release 0.5 does."""
+    note = json.loads((platform / "erased.json").read_text())
+    del note["serial"]
+    (platform / "erased.json").write_text(json.dumps(note))
+    files = list(platform.glob("*/*.db"))
+    assert files
+    for file in files:
+        with contextlib.closing(sqlite3.connect(file)) as database:
+            database.execute("PRAGMA application_id = 0")
+
+
 @pytest.mark.long
 @pytest.mark.embedded_only
-def test_restored_views_count_as_not_erased_but_rebuilt_ones_do_not(broker, stack, tmp_path):
+@pytest.mark.parametrize("erased_by", ["this release", "0.5"])
+def test_restored_views_count_as_not_erased_but_rebuilt_ones_do_not(broker, stack, tmp_path, erased_by):
     broker.create_topic("user-actions", 1, 1, [("retention.ms", "-1")])
     machine = Machine(tmp_path / "machine", free_port(), broker.bootstrap, "")
     stack.callback(machine.down)
@@ -41,9 +57,12 @@ def test_restored_views_count_as_not_erased_but_rebuilt_ones_do_not(broker, stac
     machine.gateway.post({"type": "delete", "user_id": 2, "post_id": erased})
     machine.ok("erase", "--now", "--timeout", 60, "-b", machine.brokers)
     machine.down()
+    if erased_by == "0.5":
+        remove_serials(machine.directory / "platform")
 
     shutil.rmtree(index)
     start()
+    until(lambda: "serial" in (machine.directory / "platform/erased.json").read_text(), 60, "the erasure is numbered")
     machine.down()
     machine.up()
     assert oldest_deletion() is None

@@ -72,6 +72,7 @@ public struct ConsumerProcess: Sendable {
     }
     try await requireTimelineIfViewsAreLost(say: say, until: isStopped)
     if isStopped() { return }
+    if sink == .timeline, instance == 1 { ErasureUpgrade(directory: directory).start(say: say) }
     await DeferredRebuild(sink, in: directory).beginIfOrdered(on: bootstrapServers, say: say)
     let membership = Membership(
       group: sink.fileGroup, instanceID: PlatformIdentity.instanceID(of: sink, instance),
