@@ -79,6 +79,7 @@ final class GatewayService: @unchecked Sendable {
     probe = Probe(loop, reader, answers, name: options.name, say: say)
     probe.eachSecond = { [unowned self] in
       replaceProducer()
+      facts.isStandby = probe.core.isStandby
       facts.load()
       usedIDs.tick()
       intake?.releaseHeld()
@@ -169,6 +170,7 @@ final class GatewayService: @unchecked Sendable {
           answers.freshness.began(streams.partitions.names[partition], at: unread)
         case .found(let partition, let offset):
           answers.freshness.found(streams.partitions.names[partition], offset)
+        case .skipped: break
         case .read(let entry, let use):
           if let link = use?.link { facts.threads.add(link) }
           let name = streams.partitions.names[entry.partition]

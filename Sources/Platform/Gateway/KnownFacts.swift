@@ -53,6 +53,11 @@ final class KnownFacts: @unchecked Sendable {
   private var hasSealed = false
   /// Whether the last load has all records that the gateway did not read itself.
   private var hasLoadedAll = false
+  /// A rejoin can replace the end of a standby's log unnoticed, so the results are loaded again after a takeover.
+  var isStandby = false {
+    didSet { if oldValue, !isStandby { (loaded, hasLoadedAll) = (nil, false) } }
+  }
+  private var hasAllBarriers: Bool { hasLoadedAll && !isStandby }
 
   /// A slow look-up does not fail, because its events would then pass unchecked.
   private lazy var storedFacts = SharedLookUp<Event, WriteFacts>(loop, timeout: .milliseconds(250), policy: .overtake) {
@@ -178,13 +183,13 @@ final class KnownFacts: @unchecked Sendable {
   }
 
   /// False only if no post of the user was ever taken down, and the user was never suspended.
-  func mayBeSanctioned(_ user: UserID) -> Bool { !hasLoadedAll || writeGuard.mayBeSanctioned(user) }
+  func mayBeSanctioned(_ user: UserID) -> Bool { !hasAllBarriers || writeGuard.mayBeSanctioned(user) }
 
   /// False only if the user has no lock and no limit on replies.
-  func mayRestrict(_ user: UserID) -> Bool { !hasLoadedAll || writeGuard.mayRestrict(user) }
+  func mayRestrict(_ user: UserID) -> Bool { !hasAllBarriers || writeGuard.mayRestrict(user) }
 
   /// False only if nobody has one.
-  func mayHaveRestrictions() -> Bool { !hasLoadedAll || writeGuard.hasRestrictions }
+  func mayHaveRestrictions() -> Bool { !hasAllBarriers || writeGuard.hasRestrictions }
 
   /// Refuses the events of deleted accounts that `gone` lacks. Consumers ignore those that pass during an outage.
   func refuseDeletedAccounts(in batch: Batch, then done: @escaping (Batch) -> Void) {

@@ -13,7 +13,7 @@ final class LogReader {
     var offset: Int64
     /// From this offset on, records count as new.
     var end: Int64
-    /// Stands for the records that were deleted before they were read. Nil if there are none.
+    /// Stands for the records that are skipped, or were deleted before they were read. Nil if there are none.
     var gap: StreamEntry?
   }
 
@@ -23,6 +23,7 @@ final class LogReader {
   /// Partitions that have no position, or whose position may not be in the log. They are not read.
   private var waiting: [GroupMember.Partition]
   private var nextTry: Int64 = 0
+  private let isTail: Bool
 
   private static let pause: Int64 = 500_000_000
 
@@ -43,6 +44,8 @@ final class LogReader {
     client = try GroupMember(
       bootstrapServers: bootstrapServers, readingAlone: SocialTopic.allCases.map(\.nameInCluster), onlyValues: true,
       settings: settings + Self.fewRequests(partitions.counts))
+    isTail = position == nil
+    if isTail { try client.detectTruncations() }
     self.partitions = partitions
     waiting = partitions.names.map { .init(topic: $0.topic.rawValue, partition: $0.partition) }
     for (place, offset) in zip(waiting, position?.next ?? []) { positions[place] = offset }
@@ -63,7 +66,9 @@ final class LogReader {
       else { break }
       let (name, number) = find(place)
       if let old = positions[place] {
-        let offset = min(max(old, log.lowerBound), log.upperBound)
+        // A tail waits only after a failed fetch. If the log has that offset, it was truncated and has grown again.
+        let isTruncated: Bool = isTail && old > log.lowerBound
+        let offset = isTruncated ? log.upperBound : min(max(old, log.lowerBound), log.upperBound)
         let gap = old < offset ? StreamEntry(gap: old..<offset, name, number) : nil
         starts.append(Start(partition: number, offset: offset, end: offset, gap: gap))
         positions[place] = offset

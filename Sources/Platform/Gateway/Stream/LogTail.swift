@@ -7,11 +7,13 @@ import Synchronization
 /// Reads new records of the platform's topics on its own thread.
 final class LogTail: Sendable {
   enum Event: Sendable {
-    /// Reading a partition starts at this offset. Reported again if the log was truncated below the read position.
+    /// Reading a partition starts at this offset. Reported again if the log was truncated, or records were skipped.
     /// From `unread` on, older records are reported as `found`.
     case began(partition: Int, offset: Int64, unread: Int64)
     /// A record that was in the log before reading started. Streams do not get it.
     case found(partition: Int, offset: Int64)
+    /// Follows `began` after a gap. A lock or a block may be in it, so only results that have reached `end` are complete.
+    case skipped(partition: Int, end: Int64)
     case read(StreamEntry, IDUse? = nil)
   }
 
@@ -65,11 +67,9 @@ final class LogTail: Sendable {
       }
       for start in starts {
         ends[start.partition] = start.end
-        if let gap = start.gap {
-          events.append(.read(gap))
-        } else {
-          events.append(.began(partition: start.partition, offset: start.end, unread: start.offset))
-        }
+        if let gap = start.gap { events.append(.read(gap)) }
+        events.append(.began(partition: start.partition, offset: start.end, unread: start.offset))
+        if start.gap != nil { events.append(.skipped(partition: start.partition, end: start.end)) }
       }
       log.read { record, name, number in
         if record.offset < ends[number] ?? 0 {

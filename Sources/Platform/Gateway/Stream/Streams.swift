@@ -26,7 +26,7 @@ final class Streams: @unchecked Sendable {
   private var replays: [ObjectIdentifier: Replay] = [:]
   /// Streams that wait for their turn to read from the log.
   private var waiting: [ObjectIdentifier] = []
-  /// Streams that began while the results were behind the ring, with the seconds that they have waited for them.
+  /// Streams that began or had a gap while the results were behind the ring, with the seconds that they have waited.
   private var uninformed: [ObjectIdentifier: Int] = [:]
   private var isInforming = false
   /// The number of events that were sent to closed streams.
@@ -148,6 +148,14 @@ final class Streams: @unchecked Sendable {
 
   private func doubts() -> [StreamEntry] { index.active.flatMap { $0.doubts(&ring) } }
 
+  /// After a gap, in which a viewer may have been blocked.
+  private func forgetRelations() {
+    for (id, (listener, _)) in open where listener.filter.subscriber.viewer.user != nil {
+      listener.isInformed = false
+      uninformed[id] = uninformed[id] ?? 0
+    }
+  }
+
   private func completeRelations() {
     guard !uninformed.isEmpty, !isInforming else { return }
     isInforming = true
@@ -208,6 +216,9 @@ final class Streams: @unchecked Sendable {
         ring.began(partition, at: offset, unread: unread, now: now)
         for (listener, _) in open.values { listener.moveBack(partition, to: offset) }
       case .found(let partition, let offset): ring.found(partition, at: offset)
+      case .skipped(let partition, let end):
+        ring.found(partition, at: end - 1)
+        forgetRelations()
       case .read(let entry, _): ring.append(entry, now: now)
       }
     }

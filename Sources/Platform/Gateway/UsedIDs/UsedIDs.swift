@@ -101,7 +101,10 @@ final class UsedIDs {
       held[partitions.names[entry.partition].partition]?.noteRead(upTo: entry.next)
       let hasEffect = use.map { recent.note($0, at: entry.next - 1) } ?? true
       if !hasEffect { return .read(StreamEntry(partition: entry.partition, next: entry.next)) }
-    case .began, .found, .read: break
+    case .skipped(let number, _) where partitions.names[number].topic == .userActions:
+      // The log may have lost any of these events, and their retries must count.
+      recent.forget(partition: partitions.names[number].partition, from: 0)
+    case .began, .found, .skipped, .read: break
     }
     return event
   }
