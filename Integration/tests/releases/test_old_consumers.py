@@ -11,7 +11,7 @@ import pytest
 from support.cluster import Cluster
 from support.paths import PLATFORM
 from support.platform.gateway import GatewayClient, post
-from support.platform.platform_processes import Consumer
+from support.platform.platform_processes import Consumer, Gateway
 from support.ports import free_port
 from support.services.postgres import Postgres, address
 from support.waiting import until
@@ -75,3 +75,63 @@ def test_the_database_shows_an_old_consumer_that_is_in_no_group(
         gateway = start_waiting_gateway(stack, cluster, port, tmp_path)
         server.sql(f"DELETE FROM {members} WHERE name = 'web-1'")
         until(lambda: gateway.health() == 200, 120, "the gateway is ready")
+
+
+def expect_refused_writes(gateway: Gateway) -> None:
+    until(lambda: gateway.health() == 503, 60, "the gateway has noticed the old consumer")
+    assert "release 0.5" in gateway.get("/health/ready", 503)["reason"]
+    assert "release 0.5" in str(GatewayClient(gateway.port).post(post(7, "refused"), status=503))
+
+
+def expect_accepted_writes(gateway: Gateway) -> None:
+    until(lambda: gateway.health() == 200, 120, "the gateway is ready again")
+    gateway.post(post(7, "accepted"))
+    until(lambda: "rebuild timeline" in gateway.log.read_text(), 60, "the log says what to repair")
+
+
+def test_a_running_gateway_notices_each_old_consumer_that_starts_later(
+    start_cluster: Callable[..., Cluster], tmp_path: pathlib.Path
+) -> None:
+    cluster, mark = start_cluster(brokers=1), tmp_path / "platform/timeline/instance-2"
+    mark.parent.mkdir(parents=True)
+    with contextlib.ExitStack() as stack:
+        gateway = Gateway(cluster.bootstrap, tmp_path, "--create-topics")
+        stack.callback(gateway.kill)
+        for start in range(2):
+            mark.write_text(f"{(1 << 63) + start}\n")
+            expect_refused_writes(gateway)
+            expect_accepted_writes(gateway)
+
+
+def test_a_running_gateway_notices_an_old_consumer_on_another_machine(
+    start_cluster: Callable[..., Cluster], tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster, members = start_cluster(brokers=1), "streamsocial_platform.member"
+    with contextlib.ExitStack() as stack:
+        server = stack.enter_context(contextlib.closing(Postgres(free_port())))
+        monkeypatch.setenv("STREAMSOCIAL_DATABASE", address(server.port))
+        stack.callback(Consumer("timeline", cluster, tmp_path).kill)
+        until(lambda: server.sql(f"SELECT to_regclass('{members}')"), 60, "the consumer has created the tables")
+        gateway = Gateway(cluster.bootstrap, tmp_path)
+        stack.callback(gateway.kill)
+        server.sql(f"INSERT INTO {members} VALUES ('timeline', 'web-1', 5, 0, NULL, now() + interval '1h')")
+        expect_refused_writes(gateway)
+        server.sql(f"DELETE FROM {members} WHERE name = 'web-1'")
+        expect_accepted_writes(gateway)
+
+
+def test_a_running_gateway_notices_an_old_consumer_that_resumes_after_a_pause(
+    start_cluster: Callable[..., Cluster], tmp_path: pathlib.Path
+) -> None:
+    cluster, mark = start_cluster(brokers=1), tmp_path / "platform/timeline/instance-1"
+    mark.parent.mkdir(parents=True)
+    mark.write_text(f"{1 << 63}\n")
+    names = {"group.id": "timeline", "client.id": "streamsocial-timeline@web-1/5f3a09c2"}
+    with contextlib.ExitStack() as stack:
+        gateway = Gateway(cluster.bootstrap, tmp_path, "--create-topics")
+        stack.callback(gateway.kill)
+        old = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap} | names)
+        stack.callback(old.close)
+        old.subscribe(["user-actions"])
+        until(lambda: old.poll(0.1) is None and old.assignment(), 60, "the old consumer has joined")
+        expect_refused_writes(gateway)

@@ -2,6 +2,7 @@ import Database
 import KafkaClient
 import Libc
 import PostgresResults
+import Primitives
 import Sinks
 
 /// Finds running consumers of release 0.5 or older. They ignore `keep_followers` and the gateway's logical timestamps,
@@ -10,7 +11,7 @@ import Sinks
 /// Their groups do not show them while brokers restart. So once one has left a trace in the folder or the database, it
 /// counts as running until a newer consumer has replaced it, or it has had time to rejoin.
 package actor OldConsumers {
-  package enum Obstacle: Error, CustomStringConvertible {
+  package enum Obstacle: Error, Equatable, CustomStringConvertible {
     case running(String)
     case unknown
 
@@ -39,6 +40,7 @@ package actor OldConsumers {
   private static let timeout: Duration = .seconds(1)
   /// Longer than librdkafka's maximum reconnect backoff.
   private static let rejoinTimeout: Duration = .seconds(15)
+  private static let groupSearchInterval: Duration = .seconds(5)
 
   private let servers: String
   private let directory: String
@@ -47,6 +49,10 @@ package actor OldConsumers {
   private var absence: Duration = .zero
   private var lastAbsence: ContinuousClock.Instant?
   private var hasPassed: Bool = false
+  /// The texts of the marks that a gateway with read-only access could not remove.
+  private var dismissedMarks: Set<String> = []
+  /// Nil until the traces of a consumer were dismissed.
+  private var groupSearchIsDue: ContinuousClock.Instant?
 
   /// `directory` has the sinks' folders.
   package init(servers: String, directory: String, database: PostgresStore?) {
@@ -58,6 +64,37 @@ package actor OldConsumers {
   /// Call it every second until it succeeds. Without traces, a gateway can start while a coordinator is down.
   package func requireNone() async throws(Obstacle) {
     if hasPassed { return }
+    try await check()
+    hasPassed = true
+  }
+
+  /// Finds those that start after `requireNone` has succeeded, such as on a machine that was down during the upgrade.
+  /// Reports each change, and nil once they have stopped. Runs until the task is cancelled.
+  ///
+  /// - Parameter members: the last reading of the database's members, which spares a further connection.
+  package func watch(members: @Sendable () -> [PlatformMember], report: @Sendable (Obstacle?) -> Void) async {
+    var reported: Obstacle?
+    while (try? await Task.sleep(for: .seconds(1))) != nil {
+      guard hasPassed else { continue }
+      if reported == nil, await !hasSignOfNewcomer(among: members()) { continue }
+      var obstacle: Obstacle?
+      do throws(Obstacle) { try await check() } catch { obstacle = error }
+      if obstacle != reported { report(obstacle) }
+      reported = obstacle
+    }
+  }
+
+  /// A consumer leaves a trace before it joins its group. Only one that resumes after a long pause does not.
+  private func hasSignOfNewcomer(among members: [PlatformMember]) async -> Bool {
+    if members.contains(where: { Self.isOld($0) && !$0.isSilent }) { return true }
+    let marks: [String] = await WorkerThread.run { [self] in oldMarks().compactMap { SmallFile.text(of: $0) } }
+    if !dismissedMarks.isSuperset(of: marks) { return true }
+    guard let due = groupSearchIsDue, .now >= due else { return false }
+    groupSearchIsDue = .now + Self.groupSearchInterval
+    return (try? await searchGroups(including: [])) == nil
+  }
+
+  private func check() async throws(Obstacle) {
     // A long pause means that the caller could not reach the brokers.
     absence = lastAbsence.take().map { absence + min(.now - $0, .seconds(2)) } ?? .zero
     let traces: Traces = await WorkerThread.run { [self] in findTraces() }
@@ -67,17 +104,26 @@ package actor OldConsumers {
     if !traces.isEmpty {
       lastAbsence = .now
       guard absence >= Self.rejoinTimeout else { throw .unknown }
-      await WorkerThread.run { [self] in removeTraces() }
+      lastAbsence = nil
+      groupSearchIsDue = .now
+      dismissedMarks = await WorkerThread.run { [self] in removeTraces() }
     }
-    hasPassed = true
+  }
+
+  private static func isOld(_ member: PlatformMember) -> Bool {
+    member.isOld && sinks.map(\.rawValue).contains(member.part)
+  }
+
+  private nonisolated func oldMarks() -> [String] {
+    Self.sinks.flatMap { InstanceMark.oldPaths(of: $0, in: directory) }
   }
 
   /// Blocks.
   private nonisolated func findTraces() -> Traces {
-    var traces = Traces(marks: Self.sinks.flatMap { InstanceMark.oldPaths(of: $0, in: directory) })
+    var traces = Traces(marks: oldMarks())
     guard let database else { return Traces(marks: traces.marks, groups: Self.sinks.map(\.fileGroup)) }
     do throws(DatabaseError) {
-      traces.members = try database.members().filter { $0.isOld && Self.sinks.map(\.rawValue).contains($0.part) }
+      traces.members = try database.members().filter(Self.isOld)
       traces.groups = try database.generations().filter { Self.sinks.contains($0.sink) }.map(\.group)
     } catch {
       if error.isMissingTable { traces.groups = [] }
@@ -85,11 +131,11 @@ package actor OldConsumers {
     return traces
   }
 
-  /// Spares the next gateway the wait. Blocks.
-  private nonisolated func removeTraces() {
+  /// Spares the next gateway the wait. Returns the texts of the marks that remain. Blocks.
+  private nonisolated func removeTraces() -> Set<String> {
     let traces: Traces = findTraces()
-    for path in traces.marks { unlink(path) }
     for member in traces.members { database?.leave(part: member.part, name: member.name) }
+    return Set(traces.marks.filter { unlink($0) != 0 }.compactMap { SmallFile.text(of: $0) })
   }
 
   /// Returns whether all brokers and coordinators have responded. No broker lists a group without a coordinator.

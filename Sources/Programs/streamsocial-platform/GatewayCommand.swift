@@ -62,6 +62,8 @@ enum GatewayCommand {
         return counts
       },
       say: { ServiceLog.say("gateway", $0) }, failed: { end.yield($0) })
+    let watch = blockWrites(of: server, during: oldConsumers)
+    defer { watch.cancel() }
     Terminal.print("Platform: \(server.url)")
     Signals.onTermination { end.yield(nil) }
     for await error in ends {
@@ -71,6 +73,18 @@ enum GatewayCommand {
       break
     }
     return .success
+  }
+
+  private static func blockWrites(of server: GatewayServer, during consumers: OldConsumers) -> Task<Void, Never> {
+    Task.detached {
+      await consumers.watch {
+        server.databaseMembers
+      } report: { obstacle in
+        server.blockWrites(because: obstacle?.description)
+        let ended = "no old consumer runs any more. If it has read events, rebuild timeline and notifications"
+        ServiceLog.say("gateway", obstacle.map { "writes are refused: \($0)" } ?? ended)
+      }
+    }
   }
 
   private static func notificationWebhook(_ arguments: Arguments, directory: String) throws -> NotificationWebhook? {

@@ -8,7 +8,7 @@ import Sinks
 struct DatabaseWatch: Sendable {
   private let store: PostgresStore
   private let name: String
-  private var members: [PlatformMember] = []
+  private(set) var members: [PlatformMember] = []
   /// Whether a server has results of the timeline that are safe to serve.
   private var hasTimeline = false
   /// The consumer group whose results readers get.

@@ -2,6 +2,7 @@ import EventLoop
 import JSON
 import KafkaClient
 import Machine
+import PostgresResults
 import Primitives
 import Results
 import Sinks
@@ -42,6 +43,8 @@ final class Probe {
   var eachSecond: () -> Void = {}
   /// For other regular queries. Beside the probe's own, each would keep a further connection to the database open.
   var afterReading: () -> Void = {}
+
+  var databaseMembers: [PlatformMember] { database?.members ?? [] }
 
   /// Whether the gateway can answer reads, for load balancers.
   var isReadable: Bool {
