@@ -30,8 +30,8 @@ def remove_serials(platform):
 
 @pytest.mark.long
 @pytest.mark.embedded_only
-@pytest.mark.parametrize("erased_by", ["this release", "0.5"])
-def test_restored_views_count_as_not_erased_but_rebuilt_ones_do_not(broker, stack, tmp_path, erased_by):
+@pytest.mark.parametrize("is_erased_by_old_release", [False, True])
+def test_restored_views_count_as_not_erased_but_rebuilt_ones_do_not(broker, stack, tmp_path, is_erased_by_old_release):
     broker.create_topic("user-actions", 1, 1, [("retention.ms", "-1")])
     machine = Machine(tmp_path / "machine", free_port(), broker.bootstrap, "")
     stack.callback(machine.down)
@@ -57,12 +57,9 @@ def test_restored_views_count_as_not_erased_but_rebuilt_ones_do_not(broker, stac
     machine.gateway.post({"type": "delete", "user_id": 2, "post_id": erased})
     machine.ok("erase", "--now", "--timeout", 60, "-b", machine.brokers)
     machine.down()
-    if erased_by == "0.5":
-        remove_serials(machine.directory / "platform")
 
     shutil.rmtree(index)
     start()
-    until(lambda: "serial" in (machine.directory / "platform/erased.json").read_text(), 60, "the erasure is numbered")
     machine.down()
     machine.up()
     assert oldest_deletion() is None
@@ -70,7 +67,11 @@ def test_restored_views_count_as_not_erased_but_rebuilt_ones_do_not(broker, stac
 
     shutil.rmtree(index)
     shutil.copytree(tmp_path / "backup", index)
+    if is_erased_by_old_release:
+        remove_serials(machine.directory / "platform")
     machine.up()
+    if is_erased_by_old_release:
+        until(oldest_deletion, 120, "the old erasure no longer counts")
     assert oldest_deletion() is not None
     machine.down()
     machine.ok("platform", "--detach", "--erase", "-b", machine.brokers, "--gateway-port", machine.gateway.port)

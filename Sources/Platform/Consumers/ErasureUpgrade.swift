@@ -2,8 +2,8 @@ import BrokerLogs
 import KafkaClient
 import SQLiteResults
 
-/// Gives the last erasure of release 0.5 a serial number. Without one, SQLite views that are restored from before that
-/// erasure would count as erased.
+/// Withdraws the note that release 0.5 has cleaned the SQLite views, so that the next erasure cleans them again. That
+/// note has no serial number, so views that were restored from before the erasure would count as erased.
 struct ErasureUpgrade: Sendable {
   /// It has the sinks' folders.
   let directory: String
@@ -12,7 +12,7 @@ struct ErasureUpgrade: Sendable {
   func start(say: @escaping @Sendable (String) -> Void) {
     WorkerThread.start {
       do { try run() } catch {
-        say("cannot mark the views as erased: \(error). The next start or erasure tries again")
+        say("cannot check the last erasure of the views: \(error). To be sure of it, run: streamsocial erase --now")
       }
     }
   }
@@ -21,6 +21,6 @@ struct ErasureUpgrade: Sendable {
     let files = FileCleaning(directory)
     let note: [UInt8] = try files.lastCleaning()
     guard !note.isEmpty, !note.withUnsafeBytes({ $0.has("\"serial\"") }) else { return }
-    try files.noteCleaning(note)
+    try files.noteCleaning([])
   }
 }
