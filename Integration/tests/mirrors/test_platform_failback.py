@@ -21,7 +21,7 @@ def texts(machine):
 
 def start_unrelated_consumer(stack, cluster):
     cluster.create_topic("orders", 1, 1)
-    consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "notifications-mailer"})
+    consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "notifications-mail-2"})
     stack.callback(consumer.close)
     consumer.subscribe(["orders"])
     until(lambda: consumer.poll(0.1) is None and consumer.assignment(), 60, "another application has joined")
@@ -50,7 +50,7 @@ def test_a_rejoin_discards_nothing_under_a_running_platform(start_cluster, tmp_p
         start_unrelated_consumer(stack, east)
 
         refusal = mirror(east, *rejoin, code=1)
-        assert "while a platform runs" in refusal and f"{prefix}timeline" in refusal and "mailer" not in refusal
+        assert "while a platform runs" in refusal and f"{prefix}timeline" in refusal and "mail" not in refusal
         assert f"saved to {tmp_path / 'saved'}" in refusal
         assert "only east" in east.command("consume", f"{prefix}user-actions", "-e", "-b", east.bootstrap).stdout
 

@@ -50,12 +50,11 @@ struct RunningPlatform {
   }
 
   private func activeGroups(in cluster: ClusterAccess, prefixes: Set<String>) throws -> [String] {
-    // The group of a generation in PostgreSQL only begins with its sink's name, as another application's may.
     let names: [String] = prefixes.flatMap { prefix in Self.groupNames.map { prefix + $0 } }
     let deadline: Int64 = pair.workstation.now + pair.timeoutMilliseconds
     do {
       let groups: [GroupFacts] = try cluster.insist(about: .allTopics) { cluster in
-        try cluster.coordinators.groups(requiresStable: false) { id in names.contains { id.hasPrefix($0) } }
+        try cluster.coordinators.groups(requiresStable: false) { id in names.contains { Self.isGroup(id, of: $0) } }
       } beforeRetry: { error in
         guard pair.workstation.now < deadline else { throw error }
         wait(for: error.description)
@@ -64,6 +63,11 @@ struct RunningPlatform {
     } catch let error as QueryError {
       throw TakeoverError(error.kind, "nothing is discarded, because a platform may still run here: \(error)")
     }
+  }
+
+  /// The group of a generation in PostgreSQL ends in its number, as another application's may.
+  private static func isGroup(_ id: String, of name: String) -> Bool {
+    id == name || id.hasPrefix(name + "-") && id.last?.isNumber == true
   }
 
   private static func readsOnlyOtherTopics(_ group: GroupFacts) -> Bool {
