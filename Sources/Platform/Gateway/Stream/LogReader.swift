@@ -24,8 +24,14 @@ final class LogReader {
   private var waiting: [GroupMember.Partition]
   private var nextTry: Int64 = 0
   private let isTail: Bool
+  /// The timestamp of the record before each position, if it was read.
+  private var lastTimestamps: [GroupMember.Partition: Int64] = [:]
+  /// Partitions whose last record is fetched again, to see whether the log still has it.
+  private var comparing: Set<GroupMember.Partition> = []
+  private var polledAt: Int64 = MonotonicClock.nanoseconds
 
   private static let pause: Int64 = 500_000_000
+  private static let stall: Int64 = 1_000_000_000
 
   private static func fewRequests(_ counts: PartitionCounts) -> [ClientSetting] {
     let refresh = ClientSetting("topic.metadata.refresh.interval.ms", "\(counts.metadataRefreshMilliseconds)")
@@ -65,6 +71,8 @@ final class LogReader {
         let log = all?[place] ?? (try? client.range(of: place, timeoutMilliseconds: 500))
       else { break }
       let (name, number) = find(place)
+      lastTimestamps[place] = nil
+      comparing.remove(place)
       if let old = positions[place] {
         // A tail waits only after a failed fetch. If the log has that offset, it was truncated and has grown again.
         let isTruncated: Bool = isTail && old > log.lowerBound
@@ -80,19 +88,47 @@ final class LogReader {
     }
     waiting.removeFirst(starts.count)
     if !waiting.isEmpty { nextTry = MonotonicClock.nanoseconds + Self.pause }
-    if !starts.isEmpty { try? client.start(at: positions.filter { !waiting.contains($0.key) }) }
+    if !starts.isEmpty { assign() }
+    // The client has kept fetching meanwhile.
+    polledAt = MonotonicClock.nanoseconds
     return starts
+  }
+
+  private func assign() {
+    var offsets = positions.filter { !waiting.contains($0.key) }
+    for place in comparing { offsets[place]? -= 1 }
+    try? client.start(at: offsets)
+  }
+
+  /// During a stall, a rejoin may have replaced the end of the log without a new leader or a lost connection.
+  private func next(timeoutMilliseconds: Int32) -> GroupMember.Event? {
+    let event = client.next(timeoutMilliseconds: timeoutMilliseconds)
+    let hasStalled: Bool = MonotonicClock.nanoseconds - polledAt > Self.stall
+    defer { polledAt = MonotonicClock.nanoseconds }
+    guard isTail, hasStalled, !lastTimestamps.isEmpty else { return event }
+    comparing = Set(lastTimestamps.keys)
+    assign()
+    // The assignment fetches a record again, but does not repeat a failure.
+    if case .failed = event { return event }
+    return nil
   }
 
   /// Calls `take` with the next records and their partitions, until it returns false or no record arrives for a moment.
   /// Blocks.
   func read(_ take: (LogRecord, PartitionName, Int) -> Bool) {
     var patience: Int32 = 100
-    while let event = client.next(timeoutMilliseconds: patience) {
+    while let event = next(timeoutMilliseconds: patience) {
       patience = 0
       switch event {
       case .record(let place, let record):
+        if !waiting.isEmpty, waiting.contains(place) { break }
+        if !comparing.isEmpty, comparing.remove(place) != nil {
+          let isSame: Bool = positions[place] == record.offset + 1 && lastTimestamps[place] == record.timestamp
+          if !isSame { waiting.append(place) }
+          break
+        }
         positions[place] = record.offset + 1
+        lastTimestamps[place] = record.timestamp
         let (name, number) = find(place)
         if !take(LogRecord(offset: record.offset, timestamp: record.timestamp, value: record.value ?? []), name, number) { return }
       case .failed(let failure):
