@@ -18,6 +18,29 @@ from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 
+MEMBERS = "streamsocial_platform.member"
+ADD_OLD_MEMBER = f"INSERT INTO {MEMBERS} VALUES ('timeline', 'web-1', 5, 0, NULL, now() + interval '1h')"
+REMOVE_OLD_MEMBER = f"DELETE FROM {MEMBERS} WHERE name = 'web-1'"
+
+
+def start_database(
+    stack: contextlib.ExitStack, cluster: Cluster, directory: pathlib.Path, monkeypatch: pytest.MonkeyPatch
+) -> Postgres:
+    server = stack.enter_context(contextlib.closing(Postgres(free_port())))
+    monkeypatch.setenv("STREAMSOCIAL_DATABASE", address(server.port))
+    stack.callback(Consumer("timeline", cluster, directory).kill)
+    until(lambda: server.sql(f"SELECT to_regclass('{MEMBERS}')"), 60, "the consumer has created the tables")
+    return server
+
+
+def expect_wait_during_outage(gateway: GatewayClient, server: Postgres) -> None:
+    def says_why() -> bool:
+        return "may still run" in str(gateway.post(post(7, "refused"), status=503))
+
+    server.kill()
+    until(says_why, 60, "the gateway waits for the database")
+    server.start()
+
 
 def start_waiting_gateway(
     stack: contextlib.ExitStack, cluster: Cluster, port: int, directory: pathlib.Path
@@ -65,15 +88,13 @@ def test_a_gateway_waits_for_an_old_consumer_that_has_lost_its_session(
 def test_the_database_shows_an_old_consumer_that_is_in_no_group(
     start_cluster: Callable[..., Cluster], port: int, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    cluster, members = start_cluster(brokers=1), "streamsocial_platform.member"
+    cluster = start_cluster(brokers=1)
     with contextlib.ExitStack() as stack:
-        server = stack.enter_context(contextlib.closing(Postgres(free_port())))
-        monkeypatch.setenv("STREAMSOCIAL_DATABASE", address(server.port))
-        stack.callback(Consumer("timeline", cluster, tmp_path).kill)
-        until(lambda: server.sql(f"SELECT to_regclass('{members}')"), 60, "the consumer has created the tables")
-        server.sql(f"INSERT INTO {members} VALUES ('timeline', 'web-1', 5, 0, NULL, now() + interval '1h')")
+        server = start_database(stack, cluster, tmp_path, monkeypatch)
+        server.sql(ADD_OLD_MEMBER)
         gateway = start_waiting_gateway(stack, cluster, port, tmp_path)
-        server.sql(f"DELETE FROM {members} WHERE name = 'web-1'")
+        expect_wait_during_outage(gateway, server)
+        server.sql(REMOVE_OLD_MEMBER)
         until(lambda: gateway.health() == 200, 120, "the gateway is ready")
 
 
@@ -106,17 +127,15 @@ def test_a_running_gateway_notices_each_old_consumer_that_starts_later(
 def test_a_running_gateway_notices_an_old_consumer_on_another_machine(
     start_cluster: Callable[..., Cluster], tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    cluster, members = start_cluster(brokers=1), "streamsocial_platform.member"
+    cluster = start_cluster(brokers=1)
     with contextlib.ExitStack() as stack:
-        server = stack.enter_context(contextlib.closing(Postgres(free_port())))
-        monkeypatch.setenv("STREAMSOCIAL_DATABASE", address(server.port))
-        stack.callback(Consumer("timeline", cluster, tmp_path).kill)
-        until(lambda: server.sql(f"SELECT to_regclass('{members}')"), 60, "the consumer has created the tables")
+        server = start_database(stack, cluster, tmp_path, monkeypatch)
         gateway = Gateway(cluster.bootstrap, tmp_path)
         stack.callback(gateway.kill)
-        server.sql(f"INSERT INTO {members} VALUES ('timeline', 'web-1', 5, 0, NULL, now() + interval '1h')")
+        server.sql(ADD_OLD_MEMBER)
         expect_refused_writes(gateway)
-        server.sql(f"DELETE FROM {members} WHERE name = 'web-1'")
+        expect_wait_during_outage(GatewayClient(gateway.port), server)
+        server.sql(REMOVE_OLD_MEMBER)
         expect_accepted_writes(gateway)
 
 

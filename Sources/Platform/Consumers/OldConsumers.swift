@@ -20,7 +20,8 @@ package actor OldConsumers {
       case .running(let name):
         "the consumer \(name) runs release 0.5 or older, and would misread this gateway's events. Upgrade or stop it"
       case .unknown:
-        "a consumer of release 0.5 or older may still run. Waiting for the group coordinators to show that none does"
+        "a consumer of release 0.5 or older may still run. Waiting for the group coordinators, and PostgreSQL if it is "
+          + "used, to show that none does"
       }
     }
   }
@@ -49,6 +50,8 @@ package actor OldConsumers {
   private var absence: Duration = .zero
   private var lastAbsence: ContinuousClock.Instant?
   private var hasPassed: Bool = false
+  /// Whether there was a sign of an old consumer since the last check that succeeded.
+  private var hasFoundOne: Bool = false
   /// The texts of the marks that a gateway with read-only access could not remove.
   private var dismissedMarks: Set<String> = []
   /// Nil until the traces of a consumer were dismissed.
@@ -77,6 +80,7 @@ package actor OldConsumers {
     while (try? await Task.sleep(for: .seconds(1))) != nil {
       guard hasPassed else { continue }
       if reported == nil, await !hasSignOfNewcomer(among: members()) { continue }
+      hasFoundOne = true
       var obstacle: Obstacle?
       do throws(Obstacle) { try await check() } catch { obstacle = error }
       if obstacle != reported { report(obstacle) }
@@ -98,8 +102,17 @@ package actor OldConsumers {
     // A long pause means that the caller could not reach the brokers.
     absence = lastAbsence.take().map { absence + min(.now - $0, .seconds(2)) } ?? .zero
     let traces: Traces = await WorkerThread.run { [self] in findTraces() }
+    if !traces.isEmpty { hasFoundOne = true }
     if let member = traces.members.first(where: { !$0.isSilent }) { throw .running("\(member.part)@\(member.name)") }
-    let isConclusive: Bool = try await searchGroups(including: traces.isEmpty ? [] : traces.groups ?? [])
+    let isConclusive: Bool
+    do throws(Obstacle) {
+      isConclusive = try await searchGroups(including: traces.isEmpty ? [] : traces.groups ?? [])
+    } catch {
+      hasFoundOne = true
+      throw error
+    }
+    // A consumer leaves its group while it waits for the database.
+    if hasFoundOne, traces.groups == nil { throw .unknown }
     guard isConclusive || traces.isEmpty && traces.groups != nil else { throw .unknown }
     if !traces.isEmpty {
       lastAbsence = .now
@@ -108,6 +121,7 @@ package actor OldConsumers {
       groupSearchIsDue = .now
       dismissedMarks = await WorkerThread.run { [self] in removeTraces() }
     }
+    hasFoundOne = false
   }
 
   private static func isOld(_ member: PlatformMember) -> Bool {

@@ -81,7 +81,9 @@ enum GatewayCommand {
         server.databaseMembers
       } report: { obstacle in
         server.blockWrites(because: obstacle?.description)
-        let ended = "no old consumer runs any more. If it has read events, rebuild timeline and notifications"
+        let ended =
+          "writes are accepted again, since no old consumer is visible. Make sure that it has stopped. If it has read "
+          + "events, rebuild timeline and notifications"
         ServiceLog.say("gateway", obstacle.map { "writes are refused: \($0)" } ?? ended)
       }
     }

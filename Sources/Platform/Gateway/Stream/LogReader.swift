@@ -74,7 +74,7 @@ final class LogReader {
       lastTimestamps[place] = nil
       comparing.remove(place)
       if let old = positions[place] {
-        // A tail waits only after a failed fetch. If the log has that offset, it was truncated and has grown again.
+        // A tail waits only after a failed fetch or comparison. If the log has that offset, it was truncated and has grown.
         let isTruncated: Bool = isTail && old > log.lowerBound
         let offset = isTruncated ? log.upperBound : min(max(old, log.lowerBound), log.upperBound)
         let gap = old < offset ? StreamEntry(gap: old..<offset, name, number) : nil
