@@ -20,7 +20,7 @@ import pytest
 
 from releases.stored_bucket import await_backup
 from support.services import bucket as store
-from support.cluster import Cluster
+from support.cluster import Cluster, CommandFailed
 from support.commands import ok
 from support.platform.disk_search import places
 from support.platform.gateway import GatewayClient, post
@@ -126,8 +126,7 @@ class Operator:
         self.write()
         if victim == "broker":
             self.command("kill", 1)
-            self.cluster.tolerates_loss = bool(self.model.at_risk)
-            self.cluster.wait_until_healthy()
+            self.await_health()
             return
         if victim == "supervisor":
             os.kill(int((self.cluster.directory / "supervisor.pid").read_text()), signal.SIGKILL)
@@ -246,9 +245,28 @@ class Operator:
 
     def values(self, topic):
         """kcat verifies no checksums, and reconnects when a broker restarts to repair its log."""
-        # As with Kafka, kcat would stop at a new leader's stale high watermark. This waits until it has caught up.
-        self.command("consume", topic, "--offset", "end", "--exit-at-end")
+        self.await_high_watermark(topic)
         return ok("kcat", "-CEqe", "-X", "fetch.wait.max.ms=10", "-b", self.cluster.bootstrap, "-t", topic).text
+
+    def await_high_watermark(self, topic):
+        """As with Kafka, kcat would stop at a new leader's stale one."""
+        consume = ("consume", topic, "--offset", "end", "--exit-at-end")
+        try:
+            self.command(*consume)
+        except CommandFailed:
+            # The backup can find the corruption before any consumer does. Commands fail while no broker answers.
+            if not self.last_stopped_for_repair():
+                raise
+            self.await_health()
+            self.command(*consume)
+
+    def last_stopped_for_repair(self):
+        log = self.cluster.log_directory(1).with_name("broker.log").read_text()
+        return bool(self.model.at_risk) and log.rpartition("stopping reason=")[2].startswith('"restart: log of posts-0')
+
+    def await_health(self):
+        self.cluster.tolerates_loss = bool(self.model.at_risk)
+        self.cluster.wait_until_healthy()
 
     def founding_options(self):
         return [
