@@ -3,6 +3,7 @@
 import contextlib
 import pathlib
 import subprocess
+import time
 from collections.abc import Callable
 
 import confluent_kafka
@@ -137,6 +138,26 @@ def test_a_running_gateway_notices_an_old_consumer_on_another_machine(
         expect_wait_during_outage(GatewayClient(gateway.port), server)
         server.sql(REMOVE_OLD_MEMBER)
         expect_accepted_writes(gateway)
+
+
+def test_a_standby_does_not_show_that_an_old_consumer_has_stopped(
+    start_cluster: Callable[..., Cluster], port: int, tmp_path: pathlib.Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    cluster = start_cluster(brokers=1)
+    with contextlib.ExitStack() as stack:
+        server = start_database(stack, cluster, tmp_path, monkeypatch)
+        server.sql(ADD_OLD_MEMBER)
+        standby = stack.enter_context(contextlib.closing(Postgres(free_port(), server)))
+        monkeypatch.setenv("STREAMSOCIAL_DATABASE", address(server.port, standby.port))
+        gateway = start_waiting_gateway(stack, cluster, port, tmp_path)
+        server.sql(f"UPDATE {MEMBERS} SET seen = now() - interval '5min' WHERE name = 'web-1'")
+        until(lambda: standby.sql(f"SELECT 1 FROM {MEMBERS} WHERE seen < now() - interval '4min'"), 60, "it is copied")
+        server.kill()
+        # Longer than a consumer gets to rejoin its group.
+        end = time.monotonic() + 25
+        until(lambda: gateway.post(post(7, "refused"), status=503) and time.monotonic() > end, 60, every=0.5)
+        server.start()
+        until(lambda: gateway.health() == 200, 120, "the gateway is ready")
 
 
 def test_a_running_gateway_notices_an_old_consumer_that_resumes_after_a_pause(

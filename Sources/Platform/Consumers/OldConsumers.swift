@@ -31,6 +31,8 @@ package actor OldConsumers {
     var members: [PlatformMember] = []
     /// The groups that these consumers would join. Nil if the database is unavailable.
     var groups: [String]?
+    /// False while consumers have no database server to write to.
+    var isWritable: Bool = true
 
     var isEmpty: Bool { marks.isEmpty && members.isEmpty }
   }
@@ -111,8 +113,8 @@ package actor OldConsumers {
       hasFoundOne = true
       throw error
     }
-    // A consumer leaves its group while it waits for the database.
-    if hasFoundOne, traces.groups == nil { throw .unknown }
+    // A consumer leaves its group while it waits for the primary.
+    if hasFoundOne, traces.groups == nil || !traces.isWritable { throw .unknown }
     guard isConclusive || traces.isEmpty && traces.groups != nil else { throw .unknown }
     if !traces.isEmpty {
       lastAbsence = .now
@@ -142,6 +144,9 @@ package actor OldConsumers {
     } catch {
       if error.isMissingTable { traces.groups = [] }
     }
+    do throws(DatabaseError) {
+      try database.pool.with(primary: true) { server throws(DatabaseError) in try server.execute("SELECT 1") }
+    } catch { traces.isWritable = false }
     return traces
   }
 
