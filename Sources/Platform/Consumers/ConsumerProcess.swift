@@ -141,6 +141,10 @@ public struct ConsumerProcess: Sendable {
       }
       return .stopped
     } catch {
+      if case .kafka(let cause) = error, cause.isMisrouting {
+        say("\(cause); joining again with a new client")
+        return .lostPlace
+      }
       // After a session timeout, librdkafka may send a heartbeat without its member id. Brokers answer that it is
       // fenced, and the client ends for good.
       guard case .fenced = error, !mark.isReplaced else { throw error }
@@ -177,7 +181,7 @@ public struct ConsumerProcess: Sendable {
       member = try GroupMember(
         bootstrapServers: bootstrapServers, group: membership.group, instanceID: membership.instanceID,
         topics: sink.topics.map(\.nameInCluster), onlyValues: true,
-        settings: [ClientSetting("client.id", membership.clientID)] + Self.fewFetches(membership.counts))
+        settings: [ClientSetting("client.id", membership.clientID), .detectsMisrouting] + Self.fewFetches(membership.counts))
       try member.detectTruncations()
     } catch {
       throw .kafka(error)

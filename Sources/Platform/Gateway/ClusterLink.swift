@@ -99,7 +99,7 @@ struct ClusterLink: Sendable {
         ClientSetting("linger.ms", "\(Self.linger)"), ClientSetting("compression.codec", "lz4"),
         // A deleted topic would come back with the brokers' retention, and lose its events after a week.
         ClientSetting("allow.auto.create.topics", "false"),
-        ClientSetting("topic.metadata.refresh.interval.ms", "\(counts.metadataRefreshMilliseconds)"),
+        ClientSetting("topic.metadata.refresh.interval.ms", "\(counts.metadataRefreshMilliseconds)"), .detectsMisrouting,
       ], reports: reports)
   }
 

@@ -4,7 +4,7 @@ import KafkaClient
 /// on the loop's thread.
 ///
 /// Such an error needs no fault of the brokers: before version 2.3, librdkafka can lose track of its sequence numbers
-/// when the connection to a former leader breaks.
+/// when the connection to a former leader breaks. See also `MisroutedPartitions`.
 final class GatewayProducer {
   /// Creates producers whose reports go to the loop.
   typealias Source = @Sendable () throws(ClientError) -> [Producer]
@@ -17,7 +17,7 @@ final class GatewayProducer {
   private var finalError: ClientError?
 
   /// Whether records fail because of a permanent error, and can be sent again after `replace`.
-  var awaitsReplacement: Bool { finalError != nil && hasWorked }
+  var awaitsReplacement: Bool { finalError.map { hasWorked || $0.isMisrouting } ?? false }
 
   init(_ producers: [Producer], source: @escaping Source) {
     self.producers = producers
@@ -54,7 +54,7 @@ final class GatewayProducer {
   /// new record overtakes an old one. Throws if the gateway can no longer write.
   func replace() throws(ClientError) -> ClientError? {
     guard let error = finalError, unreported == 0 else { return nil }
-    guard hasWorked else { throw error }
+    guard awaitsReplacement else { throw error }
     producers = try source()
     finalError = nil
     hasWorked = false

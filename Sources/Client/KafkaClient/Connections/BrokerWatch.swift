@@ -29,10 +29,19 @@ final class BrokerWatch: Sendable {
   private let topics = Mutex<[(name: String, partitions: Int32)]>([])
   private let handles = Mutex<Handles?>(nil)
   private let isRunning = Atomic<Bool>(false)
+  /// Nil if the client may fetch from followers.
+  private let routes: Mutex<MisroutedPartitions?>
+  private let firstMisrouting = Mutex<ClientError?>(nil)
+
+  /// Always nil without the setting `detectsMisrouting`.
+  var misrouting: ClientError? { firstMisrouting.withLock { $0 } }
 
   /// Sets the configuration's callbacks. The watch must exist until the client is destroyed.
   init(_ configuration: OpaquePointer, book: DeliveryBook? = nil) {
     self.book = book
+    var rackSize: Int = 0
+    rd_kafka_conf_get(configuration, "client.rack", nil, &rackSize)
+    routes = Mutex(rackSize > 1 ? nil : MisroutedPartitions())
     rd_kafka_conf_set_opaque(configuration, Unmanaged.passUnretained(self).toOpaque())
     rd_kafka_conf_set_connect_cb(configuration) { socket, peer, length, name, opaque in
       guard let watch = BrokerWatch.behind(opaque), let peer, let name else { return -1 }
@@ -46,6 +55,12 @@ final class BrokerWatch: Sendable {
   /// The watch that a callback's last argument points to.
   static func behind(_ opaque: UnsafeMutableRawPointer?) -> BrokerWatch? {
     opaque.map { Unmanaged<BrokerWatch>.fromOpaque($0).takeUnretainedValue() }
+  }
+
+  /// Call it with each report of the client's statistics.
+  func note(statistics: UnsafePointer<CChar>) {
+    guard let error = routes.withLock({ $0?.see(statistics) }) else { return }
+    firstMisrouting.withLock { $0 = $0 ?? error }
   }
 
   /// An address without the brackets that some versions put around IPv6 addresses.

@@ -265,6 +265,10 @@ final class ConsumerQueue: Sendable {
         return isAssigned ? .assigned(owned) : .revoked
       }
     case RD_KAFKA_EVENT_ERROR: return error(event, client)
+    case RD_KAFKA_EVENT_STATS:
+      let watch: BrokerWatch = watch.takeUnretainedValue()
+      if let statistics = rd_kafka_event_stats(event) { watch.note(statistics: statistics) }
+      return watch.misrouting.map { .failed(.init(.final, nil, $0)) }
     default: return nil
     }
   }

@@ -96,6 +96,10 @@ public final class Producer: Sendable {
     defer { withExtendedLifetime(watch) {} }
     rd_kafka_conf_set_dr_msg_cb(configuration, noteDelivery)
     rd_kafka_conf_set_error_cb(configuration, noteTrouble)
+    rd_kafka_conf_set_stats_cb(configuration) { _, statistics, _, opaque in
+      if let statistics { BrokerWatch.behind(opaque)?.note(statistics: statistics) }
+      return 0
+    }
     let client = try ClientConfiguration.client(RD_KAFKA_PRODUCER, configuration, security, own: settings)
     var handles: [OpaquePointer] = []
     for name in topics {
@@ -200,7 +204,7 @@ public final class Producer: Sendable {
     defer { leave() }
     var text = [CChar](repeating: 0, count: 512)
     let code = rd_kafka_fatal_error(handles.client, &text, text.count)
-    guard code != RD_KAFKA_RESP_ERR_NO_ERROR else { return nil }
+    guard code != RD_KAFKA_RESP_ERR_NO_ERROR else { return watch.misrouting }
     return ClientError(code: code.rawValue, String(nullTerminated: text))
   }
 

@@ -35,6 +35,7 @@ struct NotifierGroup: Sendable {
         ClientSetting("fetch.min.bytes", "262144"),
         ClientSetting("fetch.wait.max.ms", counts.areMany ? "100" : "50"),
         ClientSetting("topic.metadata.refresh.interval.ms", "\(counts.metadataRefreshMilliseconds)"),
+        .detectsMisrouting,
       ])
   }
 

@@ -17,7 +17,8 @@ final class LogReader {
     var gap: StreamEntry?
   }
 
-  private let client: GroupMember
+  private var client: GroupMember
+  private let makeClient: () throws(ClientError) -> GroupMember
   let partitions: PartitionNumbers
   private var positions: [GroupMember.Partition: Int64] = [:]
   /// Partitions that have no position, or whose position may not be in the log. They are not read.
@@ -47,11 +48,17 @@ final class LogReader {
     bootstrapServers: String, _ partitions: PartitionNumbers, from position: StreamPosition? = nil,
     settings: [ClientSetting]
   ) throws(ClientError) {
-    client = try GroupMember(
-      bootstrapServers: bootstrapServers, readingAlone: SocialTopic.allCases.map(\.nameInCluster), onlyValues: true,
-      settings: settings + Self.fewRequests(partitions.counts))
-    isTail = position == nil
-    if isTail { try client.detectTruncations() }
+    let isTail: Bool = position == nil
+    makeClient = { () throws(ClientError) in
+      // A replay is short, and statistics would pile up while it waits for its stream.
+      let client = try GroupMember(
+        bootstrapServers: bootstrapServers, readingAlone: SocialTopic.allCases.map(\.nameInCluster), onlyValues: true,
+        settings: settings + Self.fewRequests(partitions.counts) + (isTail ? [.detectsMisrouting] : []))
+      if isTail { try client.detectTruncations() }
+      return client
+    }
+    client = try makeClient()
+    self.isTail = isTail
     self.partitions = partitions
     waiting = partitions.names.map { .init(topic: $0.topic.rawValue, partition: $0.partition) }
     for (place, offset) in zip(waiting, position?.next ?? []) { positions[place] = offset }
@@ -100,6 +107,15 @@ final class LogReader {
     try? client.start(at: offsets)
   }
 
+  /// If that fails, the old client repeats its error with its next statistics.
+  private func replaceClient() {
+    guard let new = try? makeClient() else { return }
+    client.close()
+    client = new
+    comparing = Set(lastTimestamps.keys)
+    assign()
+  }
+
   /// During a stall, a rejoin may have replaced the end of the log without a new leader or a lost connection.
   private func next(timeoutMilliseconds: Int32) -> GroupMember.Event? {
     let event = client.next(timeoutMilliseconds: timeoutMilliseconds)
@@ -131,6 +147,7 @@ final class LogReader {
         lastTimestamps[place] = record.timestamp
         let (name, number) = find(place)
         if !take(LogRecord(offset: record.offset, timestamp: record.timestamp, value: record.value ?? []), name, number) { return }
+      case .failed(let failure) where failure.error.isMisrouting: replaceClient()
       case .failed(let failure):
         guard failure.kind == .offsetOutOfRange, let place = failure.place, !waiting.contains(place) else { break }
         waiting.append(place)
