@@ -51,6 +51,26 @@ def test_records_and_secrets_outlive_a_cut_soon_after_the_first_start(disk: Cutt
         assert "A power failure loses no record" in status_text(cluster)
 
 
+def test_a_torn_write_is_no_data_loss_after_a_remount_without_a_reboot(disk: CuttableDisk) -> None:
+    with Cluster(disk.place / "cluster", brokers=1, sync=True) as cluster:
+        cluster.create_topic("posts", 1, 1)
+        ok(PROGRAM, "produce", "posts", "--data-dir", cluster.directory, given="acknowledged\n")
+        cluster.family.end()
+        (segment,) = cluster.log_directory(1).glob("posts-0/*.log")
+        batch = segment.read_bytes()
+        with segment.open("ab", buffering=0) as file:
+            # The next batch has its full length, but its last bytes never reached the disk.
+            file.write((1).to_bytes(8, "big") + batch[8:-10] + bytes(10))
+            os.fsync(file.fileno())
+        disk.cut_power(cluster.family)
+
+        cluster.up()
+        assert cluster.status()["data_loss"] == []
+        ok(PROGRAM, "produce", "posts", "--data-dir", cluster.directory, given="next\n")
+        records = [json.loads(line) for line in read(cluster, "posts").splitlines()]
+        assert [(record["offset"], record["value"]) for record in records] == [(0, "acknowledged"), (1, "next")]
+
+
 def test_the_files_of_a_copied_directory_survive_a_power_loss(disk: CuttableDisk, scratch: pathlib.Path) -> None:
     with Cluster(scratch / "original", brokers=1, sync=True, options=["--secure"]) as cluster:
         cluster.down()

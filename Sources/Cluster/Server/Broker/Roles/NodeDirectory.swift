@@ -161,12 +161,14 @@ struct NodeDirectory {
 
   /// Opens the partitions' logs, and recovers those that were not closed cleanly.
   func openLogs(on machine: Machine, random: RandomSource) throws(LogError) -> LogStore {
+    // A disk that is detached and mounted again loses the page cache, too.
+    let boot: String? = machine.boot.map { boot in machine.mount.map { "\(boot)/\($0)" } ?? boot }
     // Logs may use a quarter of the files and sockets that the process may have open.
     let storage = LogStore(
       directory: directory, files: reserve.files(forLogs: true),
       openFiles: OpenFiles(limit: min(machine.control.descriptorLimit / 4, 1 << 16)), reserve: reserve,
       nodeID: configuration.nodeID, configuration: configuration.sources, wasCleanShutdown: cleanEpoch != nil,
-      boot: machine.boot, random: random, log: log)
+      boot: boot, random: random, log: log)
     try storage.load(wallClock: machine.control.wallClock)
     return storage
   }
