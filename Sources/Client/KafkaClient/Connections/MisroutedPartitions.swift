@@ -30,7 +30,7 @@ package struct MisroutedPartitions: Sendable {
     )
   }
 
-  /// A report can have a megabyte, so this reads only the three fields that begin each partition's object.
+  /// A report grows with the partitions, so this reads only the three fields that begin each partition's object.
   private static func wrongRoutes(in statistics: UnsafePointer<CChar>) -> [Route] {
     var routes: [Route] = []
     var topics: [UnsafePointer<CChar>] = []

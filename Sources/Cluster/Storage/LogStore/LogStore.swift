@@ -18,7 +18,7 @@ package final class LogStore {
   private let configuration: SettingSources
   let log: Logger
   let wasCleanShutdown: Bool
-  /// Identifies the time since the machine last booted. Nil if unknown.
+  /// Identifies the time since the machine last booted or mounted the directory. Nil if unknown.
   let boot: String?
   /// Logs found at the start whose partitions have not claimed them yet, by the names of their folders. Several may
   /// have the same id, because somebody may have copied a folder.

@@ -98,8 +98,8 @@ public final class LogDirectory {
 
   // MARK: The machine
 
-  /// Whether the machine has not restarted since the last call of ``note(boot:)``. Then its page cache has lost
-  /// nothing, even if processes crashed. `boot` identifies the time since the machine's start. Nil if this is unknown.
+  /// Whether there was no reboot or remount since the last call of ``note(boot:)``. Then the page cache has lost
+  /// nothing, even if processes crashed. `boot` identifies the time since the last of these. Nil if this is unknown.
   public func hasKeptPageCache(boot: String?) -> Bool {
     guard let boot, let known = try? text(Self.bootFile) else { return false }
     return [boot, boot + Self.listsMark, boot + Self.gapsMark + Self.listsMark].contains(known)

@@ -11,7 +11,7 @@ public struct LogRecovery: Sendable {
   /// Whether to remove damaged batches and keep all others. ``PartitionLog/damaged`` then has the gaps. If this is
   /// false, damage is an error.
   public var repairs = false
-  /// Whether the machine has not restarted since the last write, so that the page cache has lost nothing. Then gaps
+  /// Whether there was no reboot or remount since the last write, so that the page cache has lost nothing. Then gaps
   /// come only from compaction, and only the last batch can be incomplete.
   public var isIntact = false
   /// Whether to read all batches, not only those from the recovery point on.
