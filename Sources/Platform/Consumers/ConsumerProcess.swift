@@ -79,7 +79,7 @@ public struct ConsumerProcess: Sendable {
       clientID: platform.clientID(of: sink), counts: counts)
     repeat {
       try await platform.requireAlone(in: [sink], instance: instance, on: bootstrapServers, say: say, until: isStopped)
-    } while try await consume(as: membership, mark, training, say: say, until: isStopped) == .lostPlace
+    } while try await consume(as: membership, mark, training, say: say, until: isStopped) == .mustRejoin
   }
 
   /// Committed offsets without any file show that the views are lost, and with them blocks that were in effect.
@@ -121,7 +121,7 @@ public struct ConsumerProcess: Sendable {
     }
   }
 
-  enum End { case stopped, lostPlace }
+  enum End { case stopped, mustRejoin }
 
   /// One membership in the group.
   func consume(
@@ -143,13 +143,13 @@ public struct ConsumerProcess: Sendable {
     } catch {
       if case .kafka(let cause) = error, cause.isMisrouting {
         say("\(cause); joining again with a new client")
-        return .lostPlace
+        return .mustRejoin
       }
       // After a session timeout, librdkafka may send a heartbeat without its member id. Brokers answer that it is
       // fenced, and the client ends for good.
       guard case .fenced = error, !mark.isReplaced else { throw error }
       say("lost its place in the group; joining again")
-      return .lostPlace
+      return .mustRejoin
     }
   }
 

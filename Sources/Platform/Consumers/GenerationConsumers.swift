@@ -166,7 +166,7 @@ final class GenerationConsumers {
       let task = Task.detached { [process, mark, training, say, failure] in
         do throws(ConsumerError) {
           while try await process.consume(as: membership, mark, training, say: say, until: { stop.isRaised })
-            == .lostPlace
+            == .mustRejoin
           {}
         } catch { failure.first.withLock { $0 = $0 ?? error } }
       }

@@ -144,9 +144,7 @@ package actor OldConsumers {
     } catch {
       if error.isMissingTable { traces.groups = [] }
     }
-    do throws(DatabaseError) {
-      try database.pool.with(primary: true) { server throws(DatabaseError) in try server.execute("SELECT 1") }
-    } catch { traces.isWritable = false }
+    traces.isWritable = database.canReachPrimary()
     return traces
   }
 
