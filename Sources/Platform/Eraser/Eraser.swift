@@ -28,6 +28,8 @@ package struct Eraser: Sendable {
     package var formerBuckets: [String] = []
     /// The folders with SQLite results of a platform that now uses PostgreSQL.
     package var formerResults: [String] = []
+    /// The consumer groups of other platforms on the same topics, whose views were not cleaned.
+    package var otherPlatformGroups: [String] = []
 
     /// The addresses of the buckets in which the erased records stay as old versions.
     package var bucketsWithVersions: [String] {
@@ -51,6 +53,11 @@ package struct Eraser: Sendable {
         places.append(
           "in the SQLite files of \(formerResults.joined(separator: ", ")). "
             + "Delete these folders if the platform now uses only PostgreSQL")
+      }
+      if !otherPlatformGroups.isEmpty {
+        places.append(
+          "in the views of another platform, which has the groups \(otherPlatformGroups.joined(separator: ", ")). "
+            + "Erase with its --database or --data-dir, too. If it is retired, delete its views and then its groups")
       }
       if !bucketsWithVersions.isEmpty {
         places.append(
@@ -111,9 +118,20 @@ package struct Eraser: Sendable {
       let folders = Sink.allCases.map { SinkDirectory(options.directory, $0) }
       report.formerResults = try folders.filter { try !$0.generations().isEmpty }.map(\.path)
     }
+    // A standby has copies of its source's groups.
+    if !site.isStandby { report.otherPlatformGroups = try otherPlatformGroups(in: cluster) }
     // An erasure may take hours.
     try site.checkDeadLetters()
     return report
+  }
+
+  /// Includes the ignored groups, because their views keep the text all the same.
+  private func otherPlatformGroups(in cluster: ErasedCluster) throws -> [String] {
+    let own: [String] = try options.results.database?.generations().map(\.group) ?? [Sink.timeline.fileGroup]
+    let groups: [GroupFacts] = try cluster.ask(about: .allTopics) { access in
+      try access.coordinators.groups(requiresStable: false) { GroupOwner(group: $0) != nil }
+    }
+    return GroupOwner.foreignGroups(among: groups.map(\.id), own: own)
   }
 
   /// Throws unless a standby has all that its journal covers. The journal follows even if other topics have stopped.

@@ -73,6 +73,10 @@ package struct EraserOptions: Sendable {
   /// What an operator can do about an error, to append to it.
   package func advice(for error: any Error) -> String {
     switch error {
+    case ErasureError.readerBehind(.group(let name), _)
+    where results.database == nil && GroupOwner(group: name)?.isDatabase == true:
+      ". It belongs to a platform on PostgreSQL. If you mean that platform, give its --database. If that one is retired, "
+        + "drop its schemas and then delete its groups"
     case ErasureError.readerBehind(.group(let name), _):
       ". Let it catch up, or delete it. To erase nevertheless: --ignore-group \(Shell.word(name))"
     case ErasureError.readerBehind(.mirror, _):

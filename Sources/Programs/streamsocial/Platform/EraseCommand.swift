@@ -135,6 +135,7 @@ enum EraseCommand {
       "reports_with_evidence": report.reportsWithEvidence.json,
       "clusters_with_detached_bucket": report.clustersWithDetachedBucket.json,
       "former_buckets": report.formerBuckets.json, "former_results": report.formerResults.json,
+      "other_platform_groups": report.otherPlatformGroups.json,
     ]
   }
 }
