@@ -111,6 +111,18 @@ def test_status_tells_of_a_cut_that_hit_topics_without_syncs(disk: CuttableDisk)
         assert {(loss["topic"], loss["cause"]) for loss in cluster.status()["data_loss"]} == {("risky", "power")}
 
 
+def test_a_remount_is_noticed_although_a_backup_has_read_the_files_since(disk: CuttableDisk) -> None:
+    with Cluster(disk.place / "cluster", brokers=1, tolerates_loss=True) as cluster:
+        cluster.create_topic("risky", 1, 1)
+        ok("sync", "--file-system", disk.place)
+        ok(PROGRAM, "produce", "risky", "--data-dir", cluster.directory, given="acknowledged\n")
+        disk.cut_power(cluster.family)
+        (cluster.log_directory(1) / ".power_watch").read_bytes()
+
+        cluster.up()
+        assert cluster.status()["power_cut"]["topics"] == ["risky"]
+
+
 @pytest.mark.parametrize("part", ["cluster", "partition"])
 def test_a_copy_that_was_never_fsynced_outlives_a_cut(disk: CuttableDisk, part: str) -> None:
     with Cluster(disk.place / "cluster", brokers=1, sync=True) as cluster:

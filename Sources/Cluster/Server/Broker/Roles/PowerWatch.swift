@@ -11,10 +11,10 @@ import Settings
 /// Finds the topics that may have lost acknowledged records in a power loss.
 ///
 /// A broker suspects a cut if it starts after an unclean stop, and the page cache is gone: the machine has booted, or
-/// the file of this watch has to be read from a disk that may have been remounted. If another replica has survived, the
-/// broker copies from it before it leads. So a topic is harmed only if the broker leads it without that, and the topic
-/// did not sync, lacks records, or allows unclean elections. The first case goes to the loss ledger, because no file
-/// shows what is missing.
+/// the disk was remounted. Where mounts have no id, the file of this watch shows a remount by being out of the cache.
+/// If another replica has survived, the broker copies from it before it leads. So a topic is harmed only if the broker
+/// leads it without that, and the topic did not sync, lacks records, or allows unclean elections. The first case goes
+/// to the loss ledger, because no file shows what is missing.
 final class PowerWatch {
   /// The content of the file.
   private struct Note: Equatable {
@@ -67,9 +67,9 @@ final class PowerWatch {
     timer.start(after: .seconds(10), every: .seconds(10))
     if let last, directory.cleanEpoch == nil {
       if isRecent { note.harmedTopics = last.harmedTopics }
-      // Eviction loses nothing, because the kernel writes dirty pages first.
-      let stayedMounted = note.mount != nil && note.mount == last.mount
-      if (wasOnDiskOnly && !stayedMounted) || last.boot != note.boot {
+      // The cache is weaker evidence: eviction loses nothing, and any reader can load the file again after a remount.
+      let wasRemounted = note.mount != nil && last.mount != nil ? note.mount != last.mount : wasOnDiskOnly
+      if wasRemounted || last.boot != note.boot {
         note.flushMessagesAtCut = max(last.flushMessages, last.flushMessagesAtCut ?? 1)
       }
     }
