@@ -28,6 +28,8 @@ package struct Eraser: Sendable {
     package var formerBuckets: [String] = []
     /// The folders with SQLite results of a platform that now uses PostgreSQL.
     package var formerResults: [String] = []
+    /// The path of the `FolderNote` of a platform that has moved from PostgreSQL to SQLite.
+    package var formerDatabaseNote: String?
     /// The consumer groups of other platforms on the same topics, whose views were not cleaned.
     package var otherPlatformGroups: [String] = []
 
@@ -53,6 +55,11 @@ package struct Eraser: Sendable {
         places.append(
           "in the SQLite files of \(formerResults.joined(separator: ", ")). "
             + "Delete these folders if the platform now uses only PostgreSQL")
+      }
+      if let formerDatabaseNote {
+        places.append(
+          "in the PostgreSQL database that this platform used before. Erase with its --database, too. "
+            + "If it is retired, drop its schemas and then delete \(formerDatabaseNote)")
       }
       if !otherPlatformGroups.isEmpty {
         places.append(
@@ -83,6 +90,7 @@ package struct Eraser: Sendable {
   }
 
   private func run(on host: LocalEraserHost) throws -> Report {
+    try checkTopicPrefix()
     let servers = options.servers
     let counts = try WorkerThread.wait { try await PlatformTopics.counts(on: servers, creating: false) }
     let cluster = try host.connect()
@@ -117,6 +125,9 @@ package struct Eraser: Sendable {
     if options.results.database != nil {
       let folders = Sink.allCases.map { SinkDirectory(options.directory, $0) }
       report.formerResults = try folders.filter { try !$0.generations().isEmpty }.map(\.path)
+    } else {
+      let note: FolderNote = .formerDatabase(in: options.directory)
+      if note.text != nil { report.formerDatabaseNote = note.path }
     }
     // A standby has copies of its source's groups.
     if !site.isStandby { report.otherPlatformGroups = try otherPlatformGroups(in: cluster) }
@@ -161,6 +172,18 @@ package struct Eraser: Sendable {
         try site.pause(milliseconds: .random(in: 1000...5000))
       }
     }
+  }
+
+  /// With a forgotten prefix, another platform's log would be erased.
+  private func checkTopicPrefix() throws {
+    let given: String = TopicPrefix.ofThisProcess
+    // A database and a prefix identify a platform without its folder.
+    guard options.results.database == nil || given.isEmpty else { return }
+    guard let used = FolderNote.topicPrefix(in: options.directory).text, used != given else { return }
+    let remedy: String = used.isEmpty ? "Remove --topic-prefix and $\(TopicPrefix.variable)" : "Add --topic-prefix \(used)"
+    throw ErasureRefusal(
+      description: "the platform in \(options.directory) reads \(used)\(SocialTopic.userActions.name), not "
+        + "\(SocialTopic.userActions.nameInCluster). \(remedy), or give another --data-dir")
   }
 
   private func checkPlatform(in cluster: ErasedCluster, _ counts: PartitionCounts) throws {

@@ -1,4 +1,5 @@
 import CommandLineTool
+import Consumers
 import Erasure
 import KafkaClient
 import Primitives

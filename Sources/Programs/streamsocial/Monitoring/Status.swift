@@ -1,6 +1,7 @@
 import ClusterConnection
 import ClusterHost
 import CommandLineTool
+import Consumers
 import JSON
 import KafkaClient
 import Monitor
@@ -44,12 +45,9 @@ enum Status {
     if !isJSON, seesAll == false {
       Terminal.print("\nThis principal may not see all topics. The verdict and the tolerated failures cover only those it sees.")
     }
-    // `erase` needs the platform's directory, and finds the brokers there.
-    let folder = SharedOptions.connectDirectory
-    let erase = (arguments.has(folder) ? .directory(arguments[folder]) : SharedOptions.place(arguments)).command("erase --now")
     if !isJSON, let platform = look.model.platform {
       let isStandby = platform.gateways.contains { $0.isStandby == true }
-      let line = platform.erasure?.text(at: look.model.at, isStandby: isStandby, command: erase)
+      let line = platform.erasure?.text(at: look.model.at, isStandby: isStandby, command: eraseCommand(arguments))
       if let line { Terminal.print("\n\(line)\(look.model.bucket == .missing ? " This excludes the bucket." : "")") }
       if let webhook = platform.webhook { Terminal.print("\n\(webhook.text)") }
     }
@@ -68,6 +66,14 @@ enum Status {
       Terminal.print("\n\(next.when):\n  \(next.command)")
     }
     return look.model.verdict.word == .healthy ? .success : .unhealthy
+  }
+
+  /// `erase` needs the platform's directory, and finds the brokers there.
+  private static func eraseCommand(_ arguments: Arguments) -> String {
+    let folder = SharedOptions.connectDirectory
+    let place: ClusterPlace = arguments.has(folder) ? .directory(arguments[folder]) : SharedOptions.place(arguments)
+    let prefix: String = FolderNote.topicPrefix(in: arguments[SharedOptions.dataDirectory] + "/platform").text ?? ""
+    return place.command("erase --now") + (prefix.isEmpty ? "" : " --topic-prefix \(Shell.word(prefix))")
   }
 
   /// The cluster to look at.

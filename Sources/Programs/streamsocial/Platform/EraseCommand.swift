@@ -114,8 +114,8 @@ enum EraseCommand {
       "Records blanked: \(Text.grouped(report.blankedRecords))\n" + report.evidenceLine
         + "Everything that was deleted before \(EraserOptions.text(time: until)) is erased\(report.exception)."
     case (.erased(let until), true):
-      "This region stands by. What was deleted before \(EraserOptions.text(time: until)) is erased from its results.\n"
-        + "To erase newer deletions, run this command at the source, and then here."
+      "This region stands by. What was deleted before \(EraserOptions.text(time: until)) is erased from its results"
+        + "\(report.exception).\nTo erase newer deletions, run this command at the source, and then here."
     case (.waiting, true):
       "This region stands by, and nothing is erased yet. Run this command at the source, and then here."
     case (.waiting(let until), false):
@@ -135,7 +135,7 @@ enum EraseCommand {
       "reports_with_evidence": report.reportsWithEvidence.json,
       "clusters_with_detached_bucket": report.clustersWithDetachedBucket.json,
       "former_buckets": report.formerBuckets.json, "former_results": report.formerResults.json,
-      "other_platform_groups": report.otherPlatformGroups.json,
+      "former_database_note": report.formerDatabaseNote.json, "other_platform_groups": report.otherPlatformGroups.json,
     ]
   }
 }

@@ -1,12 +1,12 @@
 import Sinks
 
 /// The platform whose views a consumer group maintains, according to the group's name.
-enum GroupOwner: Hashable {
+package enum GroupOwner: Hashable {
   case files
   case database(id: Substring)
 
   /// Nil for the groups of other programs, and of platforms with another topic prefix.
-  init?(group: String) {
+  package init?(group: String) {
     guard let sink = Sink.allCases.first(where: { group.hasPrefix($0.fileGroup) }) else { return nil }
     if group == sink.fileGroup {
       self = .files
@@ -21,10 +21,10 @@ enum GroupOwner: Hashable {
     self = .database(id: parts[1])
   }
 
-  var isDatabase: Bool { self != .files }
+  package var isDatabase: Bool { self != .files }
 
   /// The groups of other platforms than the one that has `own`.
-  static func foreignGroups(among groups: [String], own: [String]) -> [String] {
+  package static func foreignGroups(among groups: [String], own: [String]) -> [String] {
     var excluded: Set<GroupOwner> = Set(own.compactMap(GroupOwner.init))
     // Any program may have a group named `analytics`.
     if !groups.contains(Sink.timeline.fileGroup) { excluded.insert(.files) }
