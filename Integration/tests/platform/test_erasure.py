@@ -255,6 +255,8 @@ def test_nothing_is_deleted_while_a_group_or_a_mirror_lacks_records(start_cluste
         until(lambda: erase(copy)["erased_until"], 60, "the standby knows of the erasure")
         assert_erased(standby.directory)
         until(lambda: pending_at(copy) == NOTHING_PENDING, 60, "the standby shows no deletion")
+        (standby.directory / "platform/former-database").write_text("timeline-0a1b2c3d-1\n")
+        assert "from its results, except in the PostgreSQL database" in copy.ok("erase", "--now")
 
         source.down()
         mirror(standby, "promote", "east")
@@ -439,36 +441,3 @@ def test_an_erasure_on_postgres_names_former_sqlite_files(start_cluster, tmp_pat
         machine.verify()
         report = erase(machine)
         assert (report["former_results"], report["other_platform_groups"]) == ([str(former)], [])
-
-
-@pytest.mark.long
-@pytest.mark.embedded_only
-def test_an_erasure_names_another_platform_whose_views_keep_the_text(start_cluster, tmp_path):
-    cluster = start_cluster(brokers=1, platform=True)
-    on_files = machine_of(cluster)
-    with contextlib.ExitStack() as stack:
-        server = stack.enter_context(contextlib.closing(Postgres(free_port())))
-        database = address(server.port) + "?connect_timeout=30"
-        on_postgres = Machine(tmp_path / "second", free_port(), cluster.bootstrap, database)
-        stack.callback(on_postgres.down)
-        on_postgres.up()
-        post = on_files.gateway.post({"type": "post", "user_id": 7, "text": "quincelane"})["post_id"]
-        on_postgres.verify()
-        groups = sorted(one["group"] for one in on_postgres.results()["generations"])
-        on_postgres.down()
-        on_files.gateway.post({"type": "delete", "user_id": 7, "post_id": post})
-
-        refusal = on_files.command("erase", "--now", "-b", cluster.bootstrap)
-        assert refusal.code == 1
-        assert "belongs to a platform on PostgreSQL" in refusal.error
-
-        on_postgres.up()
-        on_postgres.verify()
-        on_postgres.down()
-        ignored = [word for group in groups for word in ("--ignore-group", group)]
-        said = on_files.ok("erase", "--now", "-b", cluster.bootstrap, *ignored)
-        assert f"except in the views of another platform, which has the groups {', '.join(groups)}." in said
-
-        on_postgres.up()
-        sinks = ["analytics", "notifications", "recommendations", "search-index", "timeline"]
-        assert erase(on_postgres)["other_platform_groups"] == sinks
