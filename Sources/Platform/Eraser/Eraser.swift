@@ -180,7 +180,8 @@ package struct Eraser: Sendable {
     // A database and a prefix identify a platform without its folder.
     guard options.results.database == nil || given.isEmpty else { return }
     guard let used = FolderNote.topicPrefix(in: options.directory).text, used != given else { return }
-    let remedy: String = used.isEmpty ? "Remove --topic-prefix and $\(TopicPrefix.variable)" : "Add --topic-prefix \(used)"
+    let remedy: String =
+      used.isEmpty ? "Remove --topic-prefix and $\(TopicPrefix.variable)" : "Add --topic-prefix \(used)"
     throw ErasureRefusal(
       description: "the platform in \(options.directory) reads \(used)\(SocialTopic.userActions.name), not "
         + "\(SocialTopic.userActions.nameInCluster). \(remedy), or give another --data-dir")
