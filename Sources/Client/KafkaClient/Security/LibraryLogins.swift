@@ -71,9 +71,26 @@ enum LibraryLogins {
 
   /// Call it with each error that a client reports.
   static func note(_ error: ClientError, of client: OpaquePointer?) {
-    let isRefusal = error.code == RD_KAFKA_RESP_ERR__AUTHENTICATION.rawValue
-    guard isRefusal || error.description.contains("timed out in state AUTH") else { return }
+    guard let failure = LoginFailure(error) else { return }
     let address = UInt(bitPattern: client)
-    clients.withLock { $0[address] }?.noteRefusal(isRefusal ? error.description : nil)
+    clients.withLock { $0[address] }?.noteRefusal(failure == .rejected ? error.description : nil)
+  }
+}
+
+/// What an error of librdkafka says about the client's credentials.
+package enum LoginFailure: Sendable {
+  case rejected
+  case timedOut
+
+  /// Nil for unrelated errors. librdkafka also calls it an authentication failure if a connection ends during SASL.
+  package init?(_ error: ClientError) {
+    let text: String = error.description
+    if text.contains("timed out in state AUTH") || text.contains("SaslAuthenticateRequest failed: Local: Timed out") {
+      self = .timedOut
+    } else if error.code == RD_KAFKA_RESP_ERR__AUTHENTICATION.rawValue, !text.contains("failed: Local: ") {
+      self = .rejected
+    } else {
+      return nil
+    }
   }
 }
