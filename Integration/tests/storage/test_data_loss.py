@@ -265,7 +265,8 @@ def test_an_older_copy_of_the_only_replica_is_a_loss(start_cluster, tmp_path):
     shutil.copytree(tmp_path / "copy", disk)
     cluster.up()
     assert read(cluster) == ["copied"]
-    assert "any offsets from 1 of posts-0" in cli(cluster, "losses", code=10)
+    assert "any offsets from 1 of posts-0  unknown  election" in cli(cluster, "losses", code=10)
+    assert [loss["count"] for loss in cluster.status()["data_loss"]] == [None]
 
 
 @pytest.mark.parametrize("kind", ["files", "snapshot"])

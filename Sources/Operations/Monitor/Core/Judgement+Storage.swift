@@ -21,7 +21,7 @@ extension Judgement {
     }
     // After a suspected power failure or an unclean election, no file shows whether anything is missing.
     let isCertain = losses.contains { loss in
-      let isSuspicion = ["power", "election"].contains(loss.cause) || (loss.cause == "source" && loss.count == 0)
+      let isSuspicion = ["power", "election"].contains(loss.cause) || (loss.cause == "source" && loss.count == nil)
       return !loss.isRepairing && !isSuspicion
     }
     if !lost.isEmpty { add("data-loss", "records \(isCertain ? "are" : "may be") lost (\(lost))") }

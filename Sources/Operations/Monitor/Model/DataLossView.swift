@@ -14,8 +14,8 @@ public struct DataLossView: Codable, Sendable, Equatable {
   /// Both are absent if unknown.
   public var firstOffset: Int64?
   public var lastOffset: Int64?
-  /// How many offsets in that range are affected.
-  public var count: Int64
+  /// How many offsets in that range are affected. Absent if unknown.
+  public var count: Int64?
   /// `corrupt`, `truncated`, `journal`, `power`, `dropped`, `expired`, `election`, `source` or `unknown`.
   public var cause: String
   /// Whether a replica or the backup may still supply the records.
@@ -32,7 +32,7 @@ public struct DataLossView: Codable, Sendable, Equatable {
     group = loss.group.map(Phrase.clean)
     firstOffset = loss.offsets.isEmpty ? nil : loss.offsets.lowerBound.rawValue
     lastOffset = loss.offsets.isEmpty ? nil : (loss.offsets.upperBound - 1).rawValue
-    count = loss.count
+    count = loss.count == 0 ? nil : loss.count
     cause = loss.cause.rawValue
     isRepairing = loss.state == .repairing
     detectedAt = loss.detectedAt > 0 ? loss.detectedAt : nil

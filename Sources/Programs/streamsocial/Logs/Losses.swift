@@ -89,7 +89,7 @@ enum Losses {
       let group = loss.group.map { " (share group \($0))" } ?? ""
       let cause = loss.cause + group + (loss.isRepairing ? ", awaits repair" : "")
       let time = loss.detectedAt.map { Timestamp.wholeSeconds(milliseconds: $0) } ?? "-"
-      table.add(["\(loss.broker)", loss.place, "\(loss.count)", cause, time])
+      table.add(["\(loss.broker)", loss.place, loss.count.map(String.init) ?? "unknown", cause, time])
     }
     return table.rendered()
   }
