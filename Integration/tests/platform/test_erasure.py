@@ -255,8 +255,7 @@ def test_nothing_is_deleted_while_a_group_or_a_mirror_lacks_records(start_cluste
         until(lambda: erase(copy)["erased_until"], 60, "the standby knows of the erasure")
         assert_erased(standby.directory)
         until(lambda: pending_at(copy) == NOTHING_PENDING, 60, "the standby shows no deletion")
-        (standby.directory / "platform/former-database").write_text("timeline-0a1b2c3d-1\n")
-        assert "from its results, except in the PostgreSQL database" in copy.ok("erase", "--now")
+        assert f"Views cleaned: {standby.directory}/platform." in copy.ok("erase", "--now")
 
         source.down()
         mirror(standby, "promote", "east")

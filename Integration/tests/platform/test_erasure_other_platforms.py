@@ -51,37 +51,77 @@ def groups_of(machine):
     return sorted(one["group"] for one in machine.results()["generations"])
 
 
+def wait_for_note(machine, group):
+    note = machine.directory / "platform/timeline-groups"
+    until(lambda: note.exists() and group in note.read_text().split(), 60, f"the platform has noted {group}")
+    return note
+
+
+def retire(machine, groups):
+    machine.down()
+    for group in groups:
+        delete = (PROGRAM, "groups", "delete", group, "-b", machine.brokers)
+        until(lambda delete=delete: commands.run(*delete).code == 0, 60, "the stopped member's session has ended")
+
+
 def test_a_second_platform_is_named_even_if_its_groups_are_ignored(database, start_platform):
     on_files, on_postgres = start_platform("first"), start_platform("second", database)
     post_and_delete(on_postgres, "quincelane")
     groups = groups_of(on_postgres)
-    assert f"another platform, which has the groups {', '.join(SINKS)}." in erase(on_postgres).text
+    assert f"has or had the groups {', '.join(SINKS)}." in erase(on_postgres).text
 
     on_postgres.down()
     post_and_delete(on_files, "olivetag")
     assert "belongs to a platform on PostgreSQL" in erase(on_files).error
     ignored = [word for group in groups for word in ("--ignore-group", group)]
-    assert f"another platform, which has the groups {', '.join(groups)}." in erase(on_files, *ignored).text
+    assert f"has or had the groups {', '.join(groups)}." in erase(on_files, *ignored).text
 
 
 def test_a_forgotten_database_is_named_after_its_groups_are_gone(database, start_platform):
     on_postgres = start_platform("platform", database)
     post_and_delete(on_postgres, "quincelane")
     groups = groups_of(on_postgres)
-    on_postgres.down()
+    note = wait_for_note(on_postgres, groups[-1])
+    retire(on_postgres, groups)
+
     on_files = start_platform("platform")
     on_files.verify()
-
-    for group in groups:
-        delete = (PROGRAM, "groups", "delete", group, "-b", on_files.brokers)
-        until(lambda delete=delete: commands.run(*delete).code == 0, 60, "the stopped member's session has ended")
-    note = on_files.directory / "platform/former-database"
     said = erase(on_files).text
-    assert "except in the PostgreSQL database that this platform used before" in said
+    assert f"has or had the groups {groups[-1]}." in said
     assert str(note) in said
 
     note.unlink()
     assert erase(on_files).text.endswith(" is erased.\n")
+
+
+def test_a_migrated_sqlite_platform_is_named_after_its_groups_are_gone(database, start_platform):
+    on_files = start_platform("old")
+    post_and_delete(on_files, "quincelane")
+    on_postgres = start_platform("new", database)
+    on_postgres.verify()
+    note = wait_for_note(on_postgres, "timeline")
+    retire(on_files, SINKS)
+
+    said = erase(on_postgres).text
+    assert places(["quincelane"], on_files.directory)
+    assert said.startswith("Records blanked: 1\nViews cleaned: the database ")
+    assert "has or had the groups timeline." in said
+    assert str(note) in said
+
+
+def test_the_old_topics_of_a_repartition_are_named_until_they_are_deleted(start_platform):
+    old = start_platform("old")
+    post_and_delete(old, "quincelane")
+    old.ok("repartition", "--partitions", 2, "--to-prefix", "v2.", "--once", "-b", old.brokers)
+    old.down()
+    new = start_platform("new", prefix="v2.")
+    new.verify()
+
+    assert "is erased, except in user-actions and " in erase(new).text
+    assert "quincelane" in old.ok("consume", "user-actions", "-e", "-b", old.brokers)
+
+    commands.ok(PROGRAM, "topics", "delete", "user-actions", "-b", old.brokers)
+    assert erase(new).text.endswith(" is erased.\n")
 
 
 def test_a_forgotten_prefix_erases_nothing_and_status_suggests_it(start_platform):
@@ -95,10 +135,12 @@ def test_a_forgotten_prefix_erases_nothing_and_status_suggests_it(start_platform
     assert "Add --topic-prefix v2." in refusal.error
     assert "Remove --topic-prefix" in erase(plain, "--topic-prefix", "v2.").error
 
-    def suggestion():
-        return prefixed.command("status", "-b", prefixed.brokers).text.partition("To erase it: ")[2].partition("\n")[0]
+    def status_after(words):
+        return prefixed.command("status", "-b", prefixed.brokers).text.partition(words)[2].partition("\n")[0]
 
-    words = shlex.split(until(suggestion, 90, "status shows the deletion"))[1:]
-    assert commands.ok(PROGRAM, *words).text.endswith(" is erased.\n")
+    words = shlex.split(until(lambda: status_after("To erase it: "), 90, "status shows the deletion"))[1:]
+    commands.ok(PROGRAM, *words)
     assert places(["quincelane"], prefixed.directory) == {}
+    scope = until(lambda: status_after("every deletion is erased"), 90, "status shows the erasure")
+    assert scope == " from this platform's topics and current views."
     assert "olivetag" in plain.ok("consume", "user-actions", "-e", "-b", plain.brokers)

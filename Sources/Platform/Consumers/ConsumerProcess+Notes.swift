@@ -1,38 +1,48 @@
 import Database
 import KafkaClient
-import Libc
 import Sinks
 
 /// What an erasure must know about the platform's folder.
 extension ConsumerProcess {
-  /// Call it before this process leaves its `InstanceMark`. A full disk must not keep a consumer from starting.
-  func updateNotes(say: (String) -> Void, until isStopped: () -> Bool) async {
+  /// Call it before the first view is built. A full disk or a missing coordinator must not delay the consumer.
+  func startUpdatingNotes(say: @escaping @Sendable (String) -> Void) -> Task<Void, Never> {
     do throws(DatabaseError) {
-      try FolderNote.topicPrefix(in: directory).write(TopicPrefix.ofThisProcess)
-      guard database == nil, hasRunWithoutFiles, let group = await databaseGroup(until: isStopped) else { return }
-      say(
-        "building SQLite views, although this platform seems to have used PostgreSQL (group \(group)). "
-          + "If that is a mistake, restart it with \(ResultOptions.databaseVariable)")
-      try FolderNote.formerDatabase(in: directory).write(group)
+      try FolderNote.topicPrefix(in: directory).write([TopicPrefix.ofThisProcess])
     } catch { say("\(error)") }
-  }
-
-  private var hasRunWithoutFiles: Bool {
-    let folder = SinkDirectory(directory, sink)
-    return access("\(folder.path)/instance-\(instance)", F_OK) == 0 && (try? folder.generations().isEmpty) == true
-  }
-
-  /// A group of a platform on PostgreSQL. Gives coordinators that are starting 15 s.
-  private func databaseGroup(until isStopped: () -> Bool) async -> String? {
-    let end: ContinuousClock.Instant = .now + .seconds(15)
-    while .now < end, !isStopped() {
-      if let admin = try? await Admin.connect(to: bootstrapServers, timeout: .seconds(1), end: end),
-        let groups = try? await admin.groups(timeout: .seconds(2))
-      {
-        return groups.map(\.id).filter { GroupOwner(group: $0)?.isDatabase == true }.max()
-      }
-      try? await Task.sleep(for: .milliseconds(250))
+    let buildsFiles: Bool = database == nil && (try? SinkDirectory(directory, sink).generations().isEmpty) == true
+    return Task {
+      let groups: [String] = await recordTimelineGroups(say: say)
+      guard buildsFiles, let group = groups.last(where: { GroupOwner(group: $0)?.isDatabase == true }) else { return }
+      say(
+        "building SQLite views, although a platform on PostgreSQL has read these topics (group \(group)). "
+          + "If you mean to run that platform, restart with \(ResultOptions.databaseVariable)")
     }
-    return nil
+  }
+
+  /// Repeats until all brokers answer and this platform has joined a group. Returns the groups that exist then.
+  private func recordTimelineGroups(say: (String) -> Void) async -> [String] {
+    let note: FolderNote = .timelineGroups(in: directory)
+    var pause: Duration = .milliseconds(250)
+    while !Task.isCancelled {
+      let (groups, isComplete) = await timelineGroups()
+      do throws(DatabaseError) {
+        try note.write(Set(note.lines + groups).sorted())
+        if isComplete, groups.contains(where: { GroupOwner(group: $0)?.isDatabase == (database != nil) }) {
+          return groups
+        }
+      } catch { say("\(error)") }
+      try? await Task.sleep(for: pause)
+      pause = min(pause * 2, .seconds(300))
+    }
+    return []
+  }
+
+  private func timelineGroups() async -> (groups: [String], isComplete: Bool) {
+    var isComplete: Bool = true
+    guard let admin = try? await Admin.connect(to: bootstrapServers),
+      let groups = try? await admin.groups(timeout: .seconds(5), skipping: { _, _ in isComplete = false })
+    else { return ([], false) }
+    let names: [String] = groups.map(\.id).filter { GroupOwner(group: $0) != nil }
+    return (names.filter { $0.hasPrefix(Sink.timeline.fileGroup) }, isComplete)
   }
 }

@@ -62,7 +62,8 @@ public struct ConsumerProcess: Sendable {
     let counts = try await PlatformTopics.counts(on: bootstrapServers, creating: createsTopics)
     do throws(SinkError) { try sink.prepare(directory, for: database == nil ? counts : nil) } catch { throw .results(error) }
     let platform = PlatformIdentity(directory: directory)
-    if sink == .timeline, instance == 1 { await updateNotes(say: say, until: isStopped) }
+    let notes = sink == .timeline && instance == 1 ? startUpdatingNotes(say: say) : nil
+    defer { notes?.cancel() }
     let mark = InstanceMark(sink, instance: instance, in: directory)
     let place = database.map(ResultPlace.database) ?? .files(directory)
     let training = sink == .recommendations ? ModelTraining(place, say: say) : nil

@@ -9,72 +9,9 @@ import Libc
 import Results
 import Sinks
 import Social
-import Wire
 
 /// Carries out erasures on a platform, once or continuously.
 package struct Eraser: Sendable {
-  package struct Report: Sendable {
-    package var outcome: ErasurePass.Outcome
-    package var blankedRecords = 0
-    /// The reports that still have their `Evidence`, which may be a deleted text.
-    package var reportsWithEvidence = 0
-    /// Only the results and `import.db` were cleaned, because the logs follow their source.
-    package var isStandby = false
-    /// The last reports of the brokers that have a bucket, also in mirrors. Empty unless something is erased.
-    package var buckets: [BucketReport] = []
-    /// The addresses of the clusters that no longer use a bucket which may still have their backup.
-    package var clustersWithDetachedBucket: [String] = []
-    /// The URLs of the buckets that were replaced by another one.
-    package var formerBuckets: [String] = []
-    /// The folders with SQLite results of a platform that now uses PostgreSQL.
-    package var formerResults: [String] = []
-    /// The path of the `FolderNote` of a platform that has moved from PostgreSQL to SQLite.
-    package var formerDatabaseNote: String?
-    /// The consumer groups of other platforms on the same topics, whose views were not cleaned.
-    package var otherPlatformGroups: [String] = []
-
-    /// The addresses of the buckets in which the erased records stay as old versions.
-    package var bucketsWithVersions: [String] {
-      Set(buckets.compactMap(\.store).filter(\.keepsVersions).map(\.address)).sorted()
-    }
-
-    /// What must follow the words "is erased". Empty if they hold without exception.
-    package var exception: String {
-      var places: [String] = []
-      if !clustersWithDetachedBucket.isEmpty {
-        places.append(
-          "in the bucket that the cluster at \(clustersWithDetachedBucket.joined(separator: " and ")) no longer uses. "
-            + "If that backup still exists, delete it, or configure the bucket again and repeat the erasure")
-      }
-      if !formerBuckets.isEmpty {
-        places.append(
-          "in any backup that is left at the former bucket URL \(formerBuckets.joined(separator: " and ")). "
-            + "See docs/guides/erasure.md#former-buckets")
-      }
-      if !formerResults.isEmpty {
-        places.append(
-          "in the SQLite files of \(formerResults.joined(separator: ", ")). "
-            + "Delete these folders if the platform now uses only PostgreSQL")
-      }
-      if let formerDatabaseNote {
-        places.append(
-          "in the PostgreSQL database that this platform used before. Erase with its --database, too. "
-            + "If it is retired, drop its schemas and then delete \(formerDatabaseNote)")
-      }
-      if !otherPlatformGroups.isEmpty {
-        places.append(
-          "in the views of another platform, which has the groups \(otherPlatformGroups.joined(separator: ", ")). "
-            + "Erase with its --database or --data-dir, too. If it is retired, delete its views and then its groups")
-      }
-      if !bucketsWithVersions.isEmpty {
-        places.append(
-          "in the old versions that the object store keeps at \(bucketsWithVersions.joined(separator: " and ")). "
-            + "Delete them there; see docs/reference/stores.md#versions-and-archives")
-      }
-      return places.isEmpty ? "" : ", except " + places.joined(separator: ". It also remains ")
-    }
-  }
-
   private let options: EraserOptions
   private let isStopped: @Sendable () -> Bool
 
@@ -98,7 +35,8 @@ package struct Eraser: Sendable {
     let site = try ClusterSite(cluster, on: host, counts: counts, options.forSite)
     try site.checkDeadLetters()
     var pass = ErasurePass(site, counts: counts, periods: options.periods)
-    var report = Report(outcome: .waiting(until: site.now), isStandby: site.isStandby)
+    var report = Report(
+      outcome: .waiting(until: site.now), views: options.results.description, isStandby: site.isStandby)
     let wereClean = try areResultsClean(for: Journal(in: site))
     if !site.isStandby {
       report.outcome = try advance(&pass, site)
@@ -125,24 +63,31 @@ package struct Eraser: Sendable {
     if options.results.database != nil {
       let folders = Sink.allCases.map { SinkDirectory(options.directory, $0) }
       report.formerResults = try folders.filter { try !$0.generations().isEmpty }.map(\.path)
-    } else {
-      let note: FolderNote = .formerDatabase(in: options.directory)
-      if note.text != nil { report.formerDatabaseNote = note.path }
     }
     // A standby has copies of its source's groups.
-    if !site.isStandby { report.otherPlatformGroups = try otherPlatformGroups(in: cluster) }
+    if !site.isStandby { try addOtherPlatforms(in: cluster, to: &report) }
     // An erasure may take hours.
     try site.checkDeadLetters()
     return report
   }
 
   /// Includes the ignored groups, because their views keep the text all the same.
-  private func otherPlatformGroups(in cluster: ErasedCluster) throws -> [String] {
+  private func addOtherPlatforms(in cluster: ErasedCluster, to report: inout Report) throws {
     let own: [String] = try options.results.database?.generations().map(\.group) ?? [Sink.timeline.fileGroup]
-    let groups: [GroupFacts] = try cluster.ask(about: .allTopics) { access in
-      try access.coordinators.groups(requiresStable: false) { GroupOwner(group: $0) != nil }
+    let (groups, topics): ([GroupFacts], [String]) = try cluster.ask(about: .allTopics) { access in
+      let groups = try access.coordinators.groups(requiresStable: false) { GroupOwner(group: $0) != nil }
+      return (groups, access.metadata.topics.keys.sorted())
     }
-    return GroupOwner.foreignGroups(among: groups.map(\.id), own: own)
+    let note: FolderNote = .timelineGroups(in: options.directory)
+    let noted: [String] = GroupOwner.foreignGroups(among: note.lines, own: own)
+    report.otherPlatformGroups = Set(GroupOwner.foreignGroups(among: groups.map(\.id), own: own) + noted).sorted()
+    report.groupNote = noted.isEmpty ? nil : note.path
+
+    let events: SocialTopic = .userActions
+    report.otherPlatformTopics = topics.filter { topic in
+      let name: String = topic.hasSuffix("-history") ? String(topic.dropLast("-history".count)) : topic
+      return name.hasSuffix(events.name) && name != events.nameInCluster
+    }
   }
 
   /// Throws unless a standby has all that its journal covers. The journal follows even if other topics have stopped.
@@ -179,7 +124,7 @@ package struct Eraser: Sendable {
     let given: String = TopicPrefix.ofThisProcess
     // A database and a prefix identify a platform without its folder.
     guard options.results.database == nil || given.isEmpty else { return }
-    guard let used = FolderNote.topicPrefix(in: options.directory).text, used != given else { return }
+    guard let used = FolderNote.topicPrefix(in: options.directory).lines.first, used != given else { return }
     let remedy: String =
       used.isEmpty ? "Remove --topic-prefix and $\(TopicPrefix.variable)" : "Add --topic-prefix \(used)"
     throw ErasureRefusal(
@@ -230,7 +175,8 @@ package struct Eraser: Sendable {
         let report = try run(progress: { _ in })
         switch report.outcome {
         case .erased(let until):
-          tell("everything that was deleted before \(EraserOptions.text(time: until)) is erased\(report.exception)")
+          let time: String = EraserOptions.text(time: until)
+          tell("everything that was deleted before \(time) is erased\(report.exception). \(report.scope)")
         case .waiting(let until):
           if !report.isStandby { tell("the next step is due at \(EraserOptions.text(time: until))") }
         }
@@ -249,15 +195,5 @@ package struct Eraser: Sendable {
       let end = ContinuousClock.now + .milliseconds(wait)
       while .now < end, !isStopped() { usleep(200_000) }
     }
-  }
-}
-
-extension Eraser.Report {
-  /// A line about the copies that reports keep. Empty if there are none.
-  package var evidenceLine: String {
-    guard reportsWithEvidence > 0 else { return "" }
-    return
-      "Copies of reported posts and profiles, which stay for \(Evidence.lifeDays) days even if these were deleted: "
-      + "\(reportsWithEvidence)\n"
   }
 }

@@ -72,7 +72,8 @@ enum Status {
   private static func eraseCommand(_ arguments: Arguments) -> String {
     let folder = SharedOptions.connectDirectory
     let place: ClusterPlace = arguments.has(folder) ? .directory(arguments[folder]) : SharedOptions.place(arguments)
-    let prefix: String = FolderNote.topicPrefix(in: arguments[SharedOptions.dataDirectory] + "/platform").text ?? ""
+    let note: FolderNote = .topicPrefix(in: arguments[SharedOptions.dataDirectory] + "/platform")
+    let prefix: String = note.lines.first ?? ""
     return place.command("erase --now") + (prefix.isEmpty ? "" : " --topic-prefix \(Shell.word(prefix))")
   }
 

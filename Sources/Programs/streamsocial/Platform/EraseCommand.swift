@@ -111,10 +111,11 @@ enum EraseCommand {
   private static func text(_ report: Eraser.Report, _ arguments: Arguments) -> String {
     switch (report.outcome, report.isStandby) {
     case (.erased(let until), false):
-      "Records blanked: \(Text.grouped(report.blankedRecords))\n" + report.evidenceLine
+      "Records blanked: \(Text.grouped(report.blankedRecords))\n\(report.scope)\n" + report.evidenceLine
         + "Everything that was deleted before \(EraserOptions.text(time: until)) is erased\(report.exception)."
     case (.erased(let until), true):
-      "This region stands by. What was deleted before \(EraserOptions.text(time: until)) is erased from its results"
+      "\(report.scope)\n"
+        + "This region stands by. What was deleted before \(EraserOptions.text(time: until)) is erased from its results"
         + "\(report.exception).\nTo erase newer deletions, run this command at the source, and then here."
     case (.waiting, true):
       "This region stands by, and nothing is erased yet. Run this command at the source, and then here."
@@ -135,7 +136,8 @@ enum EraseCommand {
       "reports_with_evidence": report.reportsWithEvidence.json,
       "clusters_with_detached_bucket": report.clustersWithDetachedBucket.json,
       "former_buckets": report.formerBuckets.json, "former_results": report.formerResults.json,
-      "former_database_note": report.formerDatabaseNote.json, "other_platform_groups": report.otherPlatformGroups.json,
+      "other_platform_groups": report.otherPlatformGroups.json,
+      "other_platform_topics": report.otherPlatformTopics.json,
     ]
   }
 }

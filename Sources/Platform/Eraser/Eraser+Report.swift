@@ -1,0 +1,98 @@
+import Erasure
+import Social
+import Wire
+
+extension Eraser {
+  /// What an erasure has done, and which copies it has not reached.
+  package struct Report: Sendable {
+    package var outcome: ErasurePass.Outcome
+    /// The folder or the database with the views that were cleaned.
+    package var views: String
+    package var blankedRecords: Int = 0
+    /// The reports that still have their `Evidence`, which may be a deleted text.
+    package var reportsWithEvidence: Int = 0
+    /// Only the results and `import.db` were cleaned, because the logs follow their source.
+    package var isStandby: Bool = false
+    /// The last reports of the brokers that have a bucket, also in mirrors. Empty unless something is erased.
+    package var buckets: [BucketReport] = []
+    /// The addresses of the clusters that no longer use a bucket which may still have their backup.
+    package var clustersWithDetachedBucket: [String] = []
+    /// The URLs of the buckets that were replaced by another one.
+    package var formerBuckets: [String] = []
+    /// The folders with SQLite results of a platform that now uses PostgreSQL.
+    package var formerResults: [String] = []
+    /// The present and former consumer groups of other platforms on the same topics.
+    package var otherPlatformGroups: [String] = []
+    /// The path of the `FolderNote` that lists some of these groups.
+    package var groupNote: String?
+    /// The event topics with another prefix, which `repartition` may have copied from or to.
+    package var otherPlatformTopics: [String] = []
+
+    /// The addresses of the buckets in which the erased records stay as old versions.
+    package var bucketsWithVersions: [String] {
+      Set(buckets.compactMap(\.store).filter(\.keepsVersions).map(\.address)).sorted()
+    }
+
+    /// Nothing in the cluster shows an offline copy, so each erasure states its scope.
+    package var scope: String {
+      "Views cleaned: \(views). Offline backups and other copies of the views are not covered."
+    }
+
+    /// A line about the copies that reports keep. Empty if there are none.
+    package var evidenceLine: String {
+      guard reportsWithEvidence > 0 else { return "" }
+      return
+        "Copies of reported posts and profiles, which stay for \(Evidence.lifeDays) days even if these were deleted: "
+        + "\(reportsWithEvidence)\n"
+    }
+
+    /// What must follow the words "is erased". Empty if no other copy is known.
+    package var exception: String {
+      let places: [String] = exceptedBuckets + exceptedPlatforms
+      return places.isEmpty ? "" : ", except " + places.joined(separator: ". It also remains ")
+    }
+
+    private var exceptedBuckets: [String] {
+      var places: [String] = []
+      if !clustersWithDetachedBucket.isEmpty {
+        places.append(
+          "in the bucket that the cluster at \(clustersWithDetachedBucket.joined(separator: " and ")) no longer uses. "
+            + "If that backup still exists, delete it, or configure the bucket again and repeat the erasure")
+      }
+      if !formerBuckets.isEmpty {
+        places.append(
+          "in any backup that is left at the former bucket URL \(formerBuckets.joined(separator: " and ")). "
+            + "See docs/guides/erasure.md#former-buckets")
+      }
+      if !bucketsWithVersions.isEmpty {
+        places.append(
+          "in the old versions that the object store keeps at \(bucketsWithVersions.joined(separator: " and ")). "
+            + "Delete them there; see docs/reference/stores.md#versions-and-archives")
+      }
+      return places
+    }
+
+    private var exceptedPlatforms: [String] {
+      var places: [String] = []
+      if !formerResults.isEmpty {
+        places.append(
+          "in the SQLite files of \(formerResults.joined(separator: ", ")). "
+            + "Delete these folders if the platform now uses only PostgreSQL")
+      }
+      if !otherPlatformGroups.isEmpty {
+        let groups: String = otherPlatformGroups.joined(separator: ", ")
+        places.append(
+          "in the views of another platform, which has or had the groups \(groups). "
+            + "Erase with its --database or --data-dir, too. If it is retired, delete its views, and then its groups"
+            + (groupNote.map { " and \($0)" } ?? ""))
+      }
+      if !otherPlatformTopics.isEmpty {
+        let topics: String = otherPlatformTopics.joined(separator: ", ")
+        places.append(
+          "in \(topics) and their platform's views, if `repartition` has copied events from or to these topics. "
+            + "See docs/guides/erasure.md#other-platforms")
+      }
+      return places
+    }
+  }
+}
