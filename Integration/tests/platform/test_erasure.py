@@ -204,7 +204,7 @@ def test_after_a_switch_neither_region_calls_words_erased_that_the_former_source
         until(lambda: new.command("verify").code == 0, 60, "there are results")
         new.verify()
         refusal = new.command("erase", "--now", "--timeout", 60)
-        assert refusal.code == 1 and f"--forget-mirror {east.bootstrap}" in refusal.error
+        assert refusal.code == 1 and f"--forget-mirror {east.bootstrap} -b " in refusal.error
 
         new.ok("erase", "--forget-mirror", east.bootstrap)
         erase(new)
@@ -255,7 +255,7 @@ def test_nothing_is_deleted_while_a_group_or_a_mirror_lacks_records(start_cluste
         until(lambda: erase(copy)["erased_until"], 60, "the standby knows of the erasure")
         assert_erased(standby.directory)
         until(lambda: pending_at(copy) == NOTHING_PENDING, 60, "the standby shows no deletion")
-        assert f"Views cleaned: {standby.directory}/platform." in copy.ok("erase", "--now")
+        assert f"Views cleaned: those of user-actions in {standby.directory}/platform." in copy.ok("erase", "--now")
 
         source.down()
         mirror(standby, "promote", "east")

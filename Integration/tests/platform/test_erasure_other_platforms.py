@@ -1,6 +1,7 @@
 """An erasure does not mistake one platform for another, and names the views that it has not reached."""
 
 import contextlib
+import json
 import shlex
 
 import pytest
@@ -53,7 +54,7 @@ def groups_of(machine):
 
 def wait_for_note(machine, group):
     note = machine.directory / "platform/timeline-groups"
-    until(lambda: note.exists() and group in note.read_text().split(), 60, f"the platform has noted {group}")
+    until(lambda: note.exists() and group in note.read_text().split(), 120, f"the platform has noted {group}")
     return note
 
 
@@ -104,27 +105,66 @@ def test_a_migrated_sqlite_platform_is_named_after_its_groups_are_gone(database,
 
     said = erase(on_postgres).text
     assert places(["quincelane"], on_files.directory)
-    assert said.startswith("Records blanked: 1\nViews cleaned: the database ")
+    assert said.startswith("Records blanked: 1\nViews cleaned: those of user-actions in the database ")
     assert "has or had the groups timeline." in said
     assert str(note) in said
 
 
-def test_the_old_topics_of_a_repartition_are_named_until_they_are_deleted(start_platform):
-    old = start_platform("old")
+def test_an_abandoned_migration_is_named_after_its_groups_are_gone(database, start_platform):
+    on_files = start_platform("old")
+    post_and_delete(on_files, "quincelane")
+    wait_for_note(on_files, "timeline")
+    on_postgres = start_platform("new", database)
+    on_postgres.verify()
+    groups = groups_of(on_postgres)
+    wait_for_note(on_files, groups[-1])
+    retire(on_postgres, groups)
+
+    assert f"has or had the groups {groups[-1]}." in erase(on_files).text
+
+
+def repartition(machine):
+    words = ("repartition", "--partitions", 3, "--to-prefix", "v2.", "--once", "-b", machine.brokers, "-o", "json")
+    return json.loads(machine.ok(*words))["copied"]
+
+
+def test_the_old_topics_and_schemas_of_a_repartition_are_named(database, start_platform):
+    old = start_platform("old", database)
     post_and_delete(old, "quincelane")
-    old.ok("repartition", "--partitions", 2, "--to-prefix", "v2.", "--once", "-b", old.brokers)
+    repartition(old)
     old.down()
-    new = start_platform("new", prefix="v2.")
+    new = start_platform("new", database, prefix="v2.")
     new.verify()
 
-    assert "is erased, except in user-actions and " in erase(new).text
+    assert "except in the platform that has the topics user-actions and the schemas " in erase(new).text
     assert "quincelane" in old.ok("consume", "user-actions", "-e", "-b", old.brokers)
 
     commands.ok(PROGRAM, "topics", "delete", "user-actions", "-b", old.brokers)
-    assert erase(new).text.endswith(" is erased.\n")
+    report = json.loads(erase(new, "-o", "json").text)
+    assert report["other_platform_topics"] == []
+    assert report["other_platform_schemas"] == [f"streamsocial_{sink.replace('-', '_')}_1" for sink in SINKS]
 
 
-def test_a_forgotten_prefix_erases_nothing_and_status_suggests_it(start_platform):
+def test_a_repeated_repartition_does_not_copy_erased_records_again(start_platform):
+    old = start_platform("old")
+    kept = old.gateway.post({"type": "post", "user_id": 8, "text": "olivetag"})["post_id"]
+    old.gateway.post({"type": "post", "user_id": 7, "text": "quincelane"})
+    old.gateway.post({"type": "view", "user_id": 7, "post_id": kept})
+    assert repartition(old) == 3
+    new = start_platform("new", prefix="v2.")
+    new.gateway.post({"type": "account_deleted", "user_id": 7})
+    new.verify()
+    assert erase(new).text.startswith("Records blanked: 2\n")
+
+    assert repartition(old) == 0
+    old.gateway.post({"type": "post", "user_id": 8, "text": "plumstone"})
+    assert repartition(old) == 1
+    log = new.ok("consume", "v2.user-actions", "-e", "-b", new.brokers)
+    assert [word in log for word in ("quincelane", "olivetag", "plumstone")] == [False, False, True]
+    new.verify()
+
+
+def test_a_forgotten_prefix_is_refused_and_status_suggests_it(start_platform):
     plain, prefixed = start_platform("plain"), start_platform("prefixed", prefix="v2.")
     post_and_delete(plain, "olivetag")
     post_and_delete(prefixed, "quincelane")
@@ -144,3 +184,9 @@ def test_a_forgotten_prefix_erases_nothing_and_status_suggests_it(start_platform
     scope = until(lambda: status_after("every deletion is erased"), 90, "status shows the erasure")
     assert scope == " from this platform's topics and current views."
     assert "olivetag" in plain.ok("consume", "user-actions", "-e", "-b", plain.brokers)
+
+    prefixed.down()
+    start = ["platform", "--detach", "--gateway-port", prefixed.gateway.port]
+    for words in (start, ["rebuild", "timeline"], ["verify"]):
+        refusal = prefixed.command(*words, "-b", prefixed.brokers)
+        assert (refusal.code, "Add --topic-prefix v2." in refusal.error) == (1, True), words

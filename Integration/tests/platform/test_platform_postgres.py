@@ -465,6 +465,10 @@ def test_a_rebuild_in_the_database_is_refused_after_compaction(start_cluster):
         assert count() == 5
 
 
+def without_probes(values):
+    return "".join(line for line in values.splitlines(keepends=True) if json.loads(line)["type"] != "probe")
+
+
 def test_repartition_outlasts_the_broker_that_it_was_given(start_cluster, tmp_path):
     whole = start_cluster()
     for name in ("user-actions", "content-interactions", "system-events"):
@@ -481,6 +485,6 @@ def test_repartition_outlasts_the_broker_that_it_was_given(start_cluster, tmp_pa
             whole.make_whole()
             commands.ok(PROGRAM, "produce", "early.user-actions", "--raw", "-b", whole.bootstrap, given=event)
             read = [PROGRAM, "consume", "late.user-actions", "-e", "--values", "-b", whole.bootstrap]
-            until(lambda: commands.ok(*read).text == event, 60, "the event is copied")
+            until(lambda: without_probes(commands.ok(*read).text) == event, 60, "the event is copied")
         finally:
             copy.kill()

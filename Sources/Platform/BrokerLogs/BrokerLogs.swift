@@ -3,6 +3,7 @@ import Erasure
 import KafkaClient
 import Primitives
 import Records
+import Sinks
 
 /// Reads the platform's partitions from their leaders. Calls block, so use it on a thread of its own.
 package final class BrokerLogs: Logs, @unchecked Sendable {
@@ -10,9 +11,15 @@ package final class BrokerLogs: Logs, @unchecked Sendable {
   private let clientID: String
   private let timeouts: TopicLeaders.Patience
   private let nodes: NodeAdmin
+  private let prefix: String
   private var readers: [String: TopicReader] = [:]
 
-  package init(servers: String, clientID: String = "streamsocial-history", timeouts: TopicLeaders.Patience = .init()) {
+  /// `prefix` is that of the platform's topics.
+  package init(
+    servers: String, clientID: String = "streamsocial-history", timeouts: TopicLeaders.Patience = .init(),
+    prefix: String = TopicPrefix.ofThisProcess
+  ) {
+    self.prefix = prefix
     self.servers = servers
     self.clientID = clientID
     self.timeouts = timeouts
@@ -20,7 +27,7 @@ package final class BrokerLogs: Logs, @unchecked Sendable {
   }
 
   package func offset(of log: LogName, at edge: LogEdge) throws -> Int64 {
-    guard try readers[log.topic] != nil || exists(log.topic) else { return 0 }
+    guard try readers[log.topic] != nil || exists(topic(of: log)) else { return 0 }
     return try withReader(of: log) { reader in
       let isolation: IsolationLevel = edge == .stable ? .readCommitted : .readUncommitted
       guard reader.topic.partitions.contains(where: { $0.id == log.partition }) else { return 0 }
@@ -64,6 +71,8 @@ package final class BrokerLogs: Logs, @unchecked Sendable {
   /// Call it for a topic that certainly exists, so that a broker that does not know it yet cannot call it empty.
   package func require(_ log: LogName) throws { try withReader(of: log) { _ in } }
 
+  private func topic(of log: LogName) -> String { prefix + log.topic.dropFirst(TopicPrefix.ofThisProcess.count) }
+
   private func exists(_ topic: String) throws -> Bool {
     try WorkerThread.wait { [self] in
       let found = try await nodes.call { broker throws(BrokerError) in try await broker.clusterState(ofTopics: [topic])
@@ -78,7 +87,7 @@ package final class BrokerLogs: Logs, @unchecked Sendable {
     try WorkerThread.wait { [self] in
       var reader =
         if let known = readers[log.topic] { known } else {
-          try await TopicReader(log.topic, servers: servers, clientID: clientID, patience: timeouts)
+          try await TopicReader(topic(of: log), servers: servers, clientID: clientID, patience: timeouts)
         }
       defer { readers[log.topic] = reader }
       return try await work(&reader)

@@ -16,7 +16,9 @@ package final class Histories: @unchecked Sendable {
   private let logs: BrokerLogs
   private var open: [PartitionName: EventLog] = [:]
 
-  package init(servers: String) { logs = BrokerLogs(servers: servers) }
+  package init(servers: String, prefix: String = TopicPrefix.ofThisProcess) {
+    logs = BrokerLogs(servers: servers, prefix: prefix)
+  }
 
   package func beginning(of partition: PartitionName) async throws -> Beginning {
     try await WorkerThread.run { [self] in

@@ -10,39 +10,31 @@ extension ConsumerProcess {
       try FolderNote.topicPrefix(in: directory).write([TopicPrefix.ofThisProcess])
     } catch { say("\(error)") }
     let buildsFiles: Bool = database == nil && (try? SinkDirectory(directory, sink).generations().isEmpty) == true
-    return Task {
-      let groups: [String] = await recordTimelineGroups(say: say)
-      guard buildsFiles, let group = groups.last(where: { GroupOwner(group: $0)?.isDatabase == true }) else { return }
-      say(
-        "building SQLite views, although a platform on PostgreSQL has read these topics (group \(group)). "
-          + "If you mean to run that platform, restart with \(ResultOptions.databaseVariable)")
-    }
+    return Task { await recordTimelineGroups(warnsOfDatabase: buildsFiles, say: say) }
   }
 
-  /// Repeats until all brokers answer and this platform has joined a group. Returns the groups that exist then.
-  private func recordTimelineGroups(say: (String) -> Void) async -> [String] {
+  /// Runs until it is cancelled, because another platform may start later.
+  private func recordTimelineGroups(warnsOfDatabase: Bool, say: (String) -> Void) async {
     let note: FolderNote = .timelineGroups(in: directory)
-    var pause: Duration = .milliseconds(250)
+    var mustWarn: Bool = warnsOfDatabase
+    var pause: Duration = .seconds(1)
     while !Task.isCancelled {
-      let (groups, isComplete) = await timelineGroups()
-      do throws(DatabaseError) {
-        try note.write(Set(note.lines + groups).sorted())
-        if isComplete, groups.contains(where: { GroupOwner(group: $0)?.isDatabase == (database != nil) }) {
-          return groups
+      if let groups = try? await timelineGroups() {
+        do throws(DatabaseError) { try note.write(Set(note.lines + groups).sorted()) } catch { say("\(error)") }
+        if mustWarn, let group = groups.last(where: { GroupOwner(group: $0)?.isDatabase == true }) {
+          say(
+            "building SQLite views, although a platform on PostgreSQL has read these topics (group \(group)). "
+              + "If you mean to run that platform, restart with \(ResultOptions.databaseVariable)")
         }
-      } catch { say("\(error)") }
+        mustWarn = mustWarn && groups.isEmpty
+      }
       try? await Task.sleep(for: pause)
-      pause = min(pause * 2, .seconds(300))
+      pause = min(pause * 2, .seconds(60))
     }
-    return []
   }
 
-  private func timelineGroups() async -> (groups: [String], isComplete: Bool) {
-    var isComplete: Bool = true
-    guard let admin = try? await Admin.connect(to: bootstrapServers),
-      let groups = try? await admin.groups(timeout: .seconds(5), skipping: { _, _ in isComplete = false })
-    else { return ([], false) }
-    let names: [String] = groups.map(\.id).filter { GroupOwner(group: $0) != nil }
-    return (names.filter { $0.hasPrefix(Sink.timeline.fileGroup) }, isComplete)
+  private func timelineGroups() async throws -> [String] {
+    let groups: [String] = try await Admin.connect(to: bootstrapServers).groups(timeout: .seconds(5)).map(\.id)
+    return groups.filter { $0.hasPrefix(Sink.timeline.fileGroup) && GroupOwner(group: $0) != nil }
   }
 }

@@ -10,7 +10,7 @@ package struct FolderNote: Sendable {
   /// The prefix of the topics that the views were last built from.
   package static func topicPrefix(in directory: String) -> FolderNote { FolderNote(path: directory + "/topic-prefix") }
 
-  /// The timeline groups that the platform has seen at its starts, including its own. Views can outlive their groups.
+  /// The timeline groups that the platform has seen, including its own. Views can outlive their groups.
   package static func timelineGroups(in directory: String) -> FolderNote {
     FolderNote(path: directory + "/timeline-groups")
   }

@@ -34,19 +34,25 @@ public enum ResultOptions {
   public static func place(
     _ arguments: Arguments, dataDirectory: String, say: @escaping @Sendable (String) -> Void = { _ in }
   ) throws -> ResultPlace {
-    if arguments.has(prefix) { setenv(TopicPrefix.variable, arguments[prefix], 1) }
+    try applyTopicPrefix(arguments)
     if arguments.has(database) { setenv(databaseVariable, arguments[database], 1) }
-    guard TopicPrefix.isValid(TopicPrefix.ofThisProcess) else {
-      throw UsageError("--topic-prefix \(TopicPrefix.rule)", path: arguments.path)
-    }
-    guard let address = Shell.environment(databaseVariable) else {
-      return .files(dataDirectory + "/platform")
-    }
+    let (directory, address): (String, String?) = (dataDirectory + "/platform", Shell.environment(databaseVariable))
+    // A database and a prefix identify a platform without its folder.
+    if address == nil || TopicPrefix.ofThisProcess.isEmpty { try WrongTopicPrefix.check(in: directory) }
+    guard let address else { return .files(directory) }
     do throws(DatabaseError) {
       guard address.hasPrefix(filePrefix) else { return .database(try PostgresStore(address: address)) }
       return .database(PostgresStore(try PostgresAddress(file: String(address.dropFirst(filePrefix.count)), say: say)))
     } catch {
       throw UsageError("--database: \(error.message)", path: arguments.path)
+    }
+  }
+
+  /// Replaces `place` in a command that uses only the topics.
+  package static func applyTopicPrefix(_ arguments: Arguments) throws {
+    if arguments.has(prefix) { setenv(TopicPrefix.variable, arguments[prefix], 1) }
+    guard TopicPrefix.isValid(TopicPrefix.ofThisProcess) else {
+      throw UsageError("--topic-prefix \(TopicPrefix.rule)", path: arguments.path)
     }
   }
 

@@ -8,8 +8,7 @@ import Social
 
 /// Copies one of the platform's topics to a topic with another number of partitions, each event to its new partition.
 ///
-/// Every copy has a header with its source's topic, partition and offset. So the new topic itself says where to continue after
-/// an interruption. The partitions are merged by their records' times, because consumers measure time by their log.
+/// The partitions are merged by their records' times, because consumers measure time by their log.
 public struct TopicCopy {
   private struct Waiting: Comparable {
     var timestamp: Int64
@@ -25,10 +24,9 @@ public struct TopicCopy {
     var end: Int64 = 0
     /// Where it began. Erasure has moved the earlier records to the history.
     var start: Int64 = 0
-    var records: ArraySlice<TopicWriter.Record> = []
+    var records: ArraySlice<(offset: Int64, copy: TopicWriter.Record)> = []
   }
 
-  private static let header = "streamsocial_source"
   private static let batchCount = 50_000
 
   private let topic: SocialTopic
@@ -38,8 +36,7 @@ public struct TopicCopy {
   private let histories: Histories
   private var writer: TopicWriter
   private var sources: [Source] = []
-  /// For each source and new partition, the last offset that an earlier run has copied there.
-  private var copied: [[Int32: Int64]] = []
+  private var progress: CopyProgress
 
   /// The records that this run has copied, and all that it has read.
   public private(set) var (written, read) = (0, 0)
@@ -59,30 +56,29 @@ public struct TopicCopy {
     writer = try await TopicWriter(
       prefix + topic.name, servers: servers, clientID: "streamsocial-repartition", codec: .lz4)
     sources = reader.topic.partitions.map { _ in Source(range: 0..<0) }
-    copied = sources.map { _ in [:] }
+    progress = CopyProgress(from: topic.nameInCluster, partitions: sources.count, to: prefix + topic.name)
+    progress = try await readProgress(in: prefix)
+  }
+
+  private func readProgress(in prefix: String) async throws -> CopyProgress {
+    var progress = progress
+    let archives = Histories(servers: servers, prefix: prefix)
     var target = try await TopicReader(prefix + topic.name, servers: servers, clientID: "streamsocial-repartition")
     for (partition, var range) in try await logs(of: target.topic).enumerated() {
+      // The new platform may have erased already.
+      var offset = range.lowerBound == 0 ? 0 : try await archives.beginning(of: name(partition)).first
+      while offset < range.lowerBound {
+        progress.erasedPartitions.insert(Int32(partition))
+        let piece = try await archives.read(name(partition), from: offset)
+        for record in piece.records { try progress.note(record, in: Int32(partition)) }
+        offset = piece.next
+      }
       let end = range.upperBound
-      var (stalls, stranger): (Int, Substring?) = (0, nil)
+      var stalls = 0
       while !range.isEmpty {
-        try await Self.read(&target, partition, &range) { record in
-          guard let value = record.headers.last(where: { $0.name == Self.header })?.value else { return }
-          let parts = String(decoding: value, as: UTF8.self).split(separator: "@")
-          guard parts.count == 3, parts[0] == topic.nameInCluster, let source = Int(parts[1]),
-            copied.indices.contains(source)
-          else {
-            stranger = parts.first
-            return
-          }
-          copied[source][Int32(partition)] = Int64(parts[2])
-        }
-        if let stranger {
-          throw BrokerError.refused(
-            code: .topicAlreadyExists,
-            message:
-              "\(prefix + topic.name) has copies of \(stranger), not of \(topic.nameInCluster). Use another --to-prefix"
-          )
-        }
+        var records: [StoredRecord] = []
+        try await Self.read(&target, partition, &range) { records.append($0) }
+        for record in records { try progress.note(record, in: Int32(partition)) }
         guard range.upperBound < end else { continue }
         range = range.lowerBound..<end
         stalls = stalls + 1
@@ -96,6 +92,7 @@ public struct TopicCopy {
         try await Task.sleep(for: .milliseconds(200))
       }
     }
+    return progress
   }
 
   /// Copies the records that the topic has now. `report` is called after each batch.
@@ -113,14 +110,18 @@ public struct TopicCopy {
       if let next = try await next(of: number) { order.insert(next) }
     }
     var batch = [TopicWriter.Record]()
+    var lastOffsets: [Int: Int64] = [:]
     var bytes = 0
-    while let first = order.popFirst(), let record = sources[first.source].records.popFirst() {
+    while let first = order.popFirst(), let (offset, record) = sources[first.source].records.popFirst() {
       batch.append(record)
+      lastOffsets[first.source] = offset
       bytes += record.value?.count ?? 0
       if let next = try await next(of: first.source) { order.insert(next) }
       guard order.isEmpty || batch.count == Self.batchCount || bytes > 32 << 20 else { continue }
       written += try await writer.write(batch).count
+      _ = try await writer.write([progress.checkpoint(lastOffsets, timestamp: first.timestamp)])
       batch = []
+      lastOffsets = [:]
       bytes = 0
       report(self)
     }
@@ -129,25 +130,18 @@ public struct TopicCopy {
   /// Reads on until the source has a record to copy. Nil at the end of the round.
   private mutating func next(of number: Int) async throws -> Waiting? {
     while sources[number].records.isEmpty, !sources[number].range.isEmpty {
-      var records = [TopicWriter.Record]()
+      var records: [(offset: Int64, copy: TopicWriter.Record)] = []
       var count = 0
-      let (topic, counts, copied) = (topic, counts, copied[number])
-      let name = topic.nameInCluster
+      let (topic, counts, progress) = (topic, counts, progress)
       func take(_ record: StoredRecord) {
         count += 1
-        let value = record.value
-        let offset = record.offset
-        guard let partition = Self.partition(of: value ?? [], from: number, in: topic, counts),
-          offset > copied[partition] ?? -1
+        guard let partition = Self.partition(of: record.value ?? [], from: number, in: topic, counts),
+          !progress.hasCopied(record.offset, of: number, to: partition)
         else { return }
-        let headers =
-          record.headers.filter { $0.name != Self.header } + [
-            (Self.header, Array("\(name)@\(number)@\(offset)".utf8))
-          ]
-        records.append(
-          .init(
-            partition: partition, key: record.key, value: value, headers: headers,
-            timestamp: record.timestamp))
+        let copy = TopicWriter.Record(
+          partition: partition, key: record.key, value: record.value,
+          headers: progress.headers(forCopyOf: record, in: number), timestamp: record.timestamp)
+        records.append((record.offset, copy))
       }
       if case let range = sources[number].range, range.lowerBound < sources[number].start {
         let piece = try await histories.read(self.name(number), from: range.lowerBound)
@@ -159,7 +153,7 @@ public struct TopicCopy {
       sources[number].records = records[...]
       read += count
     }
-    return sources[number].records.first.map { Waiting(timestamp: $0.timestamp ?? 0, source: number) }
+    return sources[number].records.first.map { Waiting(timestamp: $0.copy.timestamp ?? 0, source: number) }
   }
 
   private func name(_ number: Int) -> PartitionName { PartitionName(topic, Int32(number)) }

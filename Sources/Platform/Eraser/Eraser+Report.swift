@@ -1,4 +1,5 @@
 import Erasure
+import Sinks
 import Social
 import Wire
 
@@ -21,12 +22,7 @@ extension Eraser {
     package var formerBuckets: [String] = []
     /// The folders with SQLite results of a platform that now uses PostgreSQL.
     package var formerResults: [String] = []
-    /// The present and former consumer groups of other platforms on the same topics.
-    package var otherPlatformGroups: [String] = []
-    /// The path of the `FolderNote` that lists some of these groups.
-    package var groupNote: String?
-    /// The event topics with another prefix, which `repartition` may have copied from or to.
-    package var otherPlatformTopics: [String] = []
+    package var otherPlatforms = OtherPlatforms()
 
     /// The addresses of the buckets in which the erased records stay as old versions.
     package var bucketsWithVersions: [String] {
@@ -35,7 +31,8 @@ extension Eraser {
 
     /// Nothing in the cluster shows an offline copy, so each erasure states its scope.
     package var scope: String {
-      "Views cleaned: \(views). Offline backups and other copies of the views are not covered."
+      "Views cleaned: those of \(SocialTopic.userActions.nameInCluster) in \(views). "
+        + "Offline backups, promoted mirrors and other copies are not covered."
     }
 
     /// A line about the copies that reports keep. Empty if there are none.
@@ -48,11 +45,6 @@ extension Eraser {
 
     /// What must follow the words "is erased". Empty if no other copy is known.
     package var exception: String {
-      let places: [String] = exceptedBuckets + exceptedPlatforms
-      return places.isEmpty ? "" : ", except " + places.joined(separator: ". It also remains ")
-    }
-
-    private var exceptedBuckets: [String] {
       var places: [String] = []
       if !clustersWithDetachedBucket.isEmpty {
         places.append(
@@ -69,30 +61,13 @@ extension Eraser {
           "in the old versions that the object store keeps at \(bucketsWithVersions.joined(separator: " and ")). "
             + "Delete them there; see docs/reference/stores.md#versions-and-archives")
       }
-      return places
-    }
-
-    private var exceptedPlatforms: [String] {
-      var places: [String] = []
       if !formerResults.isEmpty {
         places.append(
           "in the SQLite files of \(formerResults.joined(separator: ", ")). "
             + "Delete these folders if the platform now uses only PostgreSQL")
       }
-      if !otherPlatformGroups.isEmpty {
-        let groups: String = otherPlatformGroups.joined(separator: ", ")
-        places.append(
-          "in the views of another platform, which has or had the groups \(groups). "
-            + "Erase with its --database or --data-dir, too. If it is retired, delete its views, and then its groups"
-            + (groupNote.map { " and \($0)" } ?? ""))
-      }
-      if !otherPlatformTopics.isEmpty {
-        let topics: String = otherPlatformTopics.joined(separator: ", ")
-        places.append(
-          "in \(topics) and their platform's views, if `repartition` has copied events from or to these topics. "
-            + "See docs/guides/erasure.md#other-platforms")
-      }
-      return places
+      places += otherPlatforms.exceptions
+      return places.isEmpty ? "" : ", except " + places.joined(separator: ". It also remains ")
     }
   }
 }

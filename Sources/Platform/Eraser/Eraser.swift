@@ -27,7 +27,6 @@ package struct Eraser: Sendable {
   }
 
   private func run(on host: LocalEraserHost) throws -> Report {
-    try checkTopicPrefix()
     let servers = options.servers
     let counts = try WorkerThread.wait { try await PlatformTopics.counts(on: servers, creating: false) }
     let cluster = try host.connect()
@@ -65,29 +64,10 @@ package struct Eraser: Sendable {
       report.formerResults = try folders.filter { try !$0.generations().isEmpty }.map(\.path)
     }
     // A standby has copies of its source's groups.
-    if !site.isStandby { try addOtherPlatforms(in: cluster, to: &report) }
+    if !site.isStandby { report.otherPlatforms = try OtherPlatforms(beside: options, in: cluster) }
     // An erasure may take hours.
     try site.checkDeadLetters()
     return report
-  }
-
-  /// Includes the ignored groups, because their views keep the text all the same.
-  private func addOtherPlatforms(in cluster: ErasedCluster, to report: inout Report) throws {
-    let own: [String] = try options.results.database?.generations().map(\.group) ?? [Sink.timeline.fileGroup]
-    let (groups, topics): ([GroupFacts], [String]) = try cluster.ask(about: .allTopics) { access in
-      let groups = try access.coordinators.groups(requiresStable: false) { GroupOwner(group: $0) != nil }
-      return (groups, access.metadata.topics.keys.sorted())
-    }
-    let note: FolderNote = .timelineGroups(in: options.directory)
-    let noted: [String] = GroupOwner.foreignGroups(among: note.lines, own: own)
-    report.otherPlatformGroups = Set(GroupOwner.foreignGroups(among: groups.map(\.id), own: own) + noted).sorted()
-    report.groupNote = noted.isEmpty ? nil : note.path
-
-    let events: SocialTopic = .userActions
-    report.otherPlatformTopics = topics.filter { topic in
-      let name: String = topic.hasSuffix("-history") ? String(topic.dropLast("-history".count)) : topic
-      return name.hasSuffix(events.name) && name != events.nameInCluster
-    }
   }
 
   /// Throws unless a standby has all that its journal covers. The journal follows even if other topics have stopped.
@@ -117,19 +97,6 @@ package struct Eraser: Sendable {
         try site.pause(milliseconds: .random(in: 1000...5000))
       }
     }
-  }
-
-  /// With a forgotten prefix, another platform's log would be erased.
-  private func checkTopicPrefix() throws {
-    let given: String = TopicPrefix.ofThisProcess
-    // A database and a prefix identify a platform without its folder.
-    guard options.results.database == nil || given.isEmpty else { return }
-    guard let used = FolderNote.topicPrefix(in: options.directory).lines.first, used != given else { return }
-    let remedy: String =
-      used.isEmpty ? "Remove --topic-prefix and $\(TopicPrefix.variable)" : "Add --topic-prefix \(used)"
-    throw ErasureRefusal(
-      description: "the platform in \(options.directory) reads \(used)\(SocialTopic.userActions.name), not "
-        + "\(SocialTopic.userActions.nameInCluster). \(remedy), or give another --data-dir")
   }
 
   private func checkPlatform(in cluster: ErasedCluster, _ counts: PartitionCounts) throws {

@@ -87,7 +87,8 @@ package struct EraserOptions: Sendable {
       ". Erase again when `streamsocial status` shows all replicas in sync"
     case ErasureError.openTransaction: ". `streamsocial transactions list` shows it"
     case let error as KnownMirrors.Unreachable:
-      ". If it requires authentication: --mirror-config FILE. If it is permanently gone: streamsocial erase --forget-mirror \(Shell.word(error.servers))"
+      ". If it requires authentication: --mirror-config FILE. If it is permanently gone: "
+        + "streamsocial erase --forget-mirror \(Shell.word(error.servers)) -b \(Shell.word(servers))"
     default: ""
     }
   }

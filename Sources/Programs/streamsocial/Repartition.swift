@@ -36,7 +36,7 @@ enum Repartition {
       )
     ]
   ) { arguments in
-    _ = try SharedOptions.results(arguments)
+    try ResultOptions.applyTopicPrefix(arguments)
     let (prefix, servers) = (arguments[prefix], try SharedOptions.servers(arguments))
     guard TopicPrefix.isValid(prefix) else { throw UsageError("--to-prefix \(TopicPrefix.rule)", path: arguments.path) }
     guard prefix != TopicPrefix.ofThisProcess else {

@@ -1,0 +1,59 @@
+import ClusterQueries
+import Consumers
+import Erasure
+import Sinks
+import Social
+
+/// The signs of other platforms that may keep what this one has erased.
+package struct OtherPlatforms: Sendable {
+  /// Present and former consumer groups on the same topics. Ignored groups count, because their views keep the text.
+  package private(set) var groups: [String] = []
+  /// The event topics with another prefix, which `repartition` may have copied from or to.
+  package private(set) var topics: [String] = []
+  /// The views with another prefix in the same database.
+  package private(set) var schemas: [String] = []
+  /// The path of the `FolderNote` that lists some of the groups.
+  private var groupNote: String?
+
+  /// Each continues the words "is erased, except".
+  var exceptions: [String] {
+    var places: [String] = []
+    if !groups.isEmpty {
+      places.append(
+        "in the views of another platform, which has or had the groups \(groups.joined(separator: ", ")). "
+          + "Erase with its --database or --data-dir, too. If it is retired, delete its views, and then its groups"
+          + (groupNote.map { " and \($0)" } ?? ""))
+    }
+    var copies: [String] = []
+    if !topics.isEmpty { copies.append("the topics \(topics.joined(separator: ", "))") }
+    if !schemas.isEmpty { copies.append("the schemas \(schemas.joined(separator: ", "))") }
+    if !copies.isEmpty {
+      places.append(
+        "in the platform that has \(copies.joined(separator: " and ")), "
+          + "if `repartition` has copied events from or to it. See docs/guides/erasure.md#other-platforms")
+    }
+    return places
+  }
+}
+
+extension OtherPlatforms {
+  /// Blocks.
+  init(beside options: EraserOptions, in cluster: ErasedCluster) throws {
+    let (allGroups, allTopics): ([GroupFacts], [String]) = try cluster.ask(about: .allTopics) { access in
+      let groups = try access.coordinators.groups(requiresStable: false) { GroupOwner(group: $0) != nil }
+      return (groups, access.metadata.topics.keys.sorted())
+    }
+    let own: [String] = try options.results.database?.generations().map(\.group) ?? [Sink.timeline.fileGroup]
+    let note: FolderNote = .timelineGroups(in: options.directory)
+    let noted: [String] = GroupOwner.foreignGroups(among: note.lines, own: own)
+    groups = Set(GroupOwner.foreignGroups(among: allGroups.map(\.id), own: own) + noted).sorted()
+    groupNote = noted.isEmpty ? nil : note.path
+    topics = allTopics.filter(Self.hasForeignEvents)
+    schemas = try options.results.database?.schemasWithOtherPrefix() ?? []
+  }
+
+  private static func hasForeignEvents(_ topic: String) -> Bool {
+    let name: String = topic.hasSuffix("-history") ? String(topic.dropLast("-history".count)) : topic
+    return name.hasSuffix(SocialTopic.userActions.name) && name != SocialTopic.userActions.nameInCluster
+  }
+}
