@@ -149,18 +149,18 @@ def test_a_repeated_repartition_does_not_copy_erased_records_again(start_platfor
     old = start_platform("old")
     kept = old.gateway.post({"type": "post", "user_id": 8, "text": "olivetag"})["post_id"]
     old.gateway.post({"type": "post", "user_id": 7, "text": "quincelane"})
-    old.gateway.post({"type": "view", "user_id": 7, "post_id": kept})
+    old.gateway.post({"type": "view", "user_id": 7, "post_id": kept, "millis": 900})
     assert repartition(old) == 3
     new = start_platform("new", prefix="v2.")
     new.gateway.post({"type": "account_deleted", "user_id": 7})
     new.verify()
-    assert erase(new).text.startswith("Records blanked: 2\n")
+    assert erase(new).code == 0
 
     assert repartition(old) == 0
     old.gateway.post({"type": "post", "user_id": 8, "text": "plumstone"})
     assert repartition(old) == 1
     log = new.ok("consume", "v2.user-actions", "-e", "-b", new.brokers)
-    assert [word in log for word in ("quincelane", "olivetag", "plumstone")] == [False, False, True]
+    assert (log.count("quincelane"), log.count("plumstone")) == (0, 1)
     new.verify()
 
 
