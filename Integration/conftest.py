@@ -14,8 +14,9 @@ import pytest
 from support.cluster import Cluster
 from support.faults.disks import SmallDisk
 from support.services.kafka_tools import KafkaTools
+from support.services.postgres import Machine
 from support.paths import PROGRAM, ROOT
-from support.ports import Ports
+from support.ports import Ports, free_port
 from support.processes import Family
 
 pytest_plugins = ["plugins.summary", "plugins.order", "plugins.skips"]
@@ -158,3 +159,18 @@ def topic(cluster, request):
     name = f"topic-{next(_topic_numbers)}-{request.node.originalname}"[:200]
     cluster.create_topic(name, partitions=3)
     return name
+
+
+@pytest.fixture
+def start_platform(start_cluster, tmp_path):
+    """Starts platforms on one cluster."""
+    cluster = start_cluster(brokers=1)
+    with contextlib.ExitStack() as stack:
+
+        def start(name, database="", prefix=""):
+            machine = Machine(tmp_path / name, free_port(), cluster.bootstrap, database, prefix)
+            stack.callback(machine.down)
+            machine.up()
+            return machine
+
+        yield start

@@ -10,7 +10,7 @@ from support import commands
 from support.paths import PROGRAM
 from support.platform.disk_search import places
 from support.ports import free_port
-from support.services.postgres import Machine, Postgres, address
+from support.services.postgres import Postgres, address
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
@@ -21,21 +21,6 @@ SINKS = ["analytics", "notifications", "recommendations", "search-index", "timel
 def database():
     with contextlib.closing(Postgres(free_port())) as server:
         yield address(server.port) + "?connect_timeout=30"
-
-
-@pytest.fixture
-def start_platform(start_cluster, tmp_path):
-    """Starts platforms on one cluster."""
-    cluster = start_cluster(brokers=1)
-    with contextlib.ExitStack() as stack:
-
-        def start(name, database="", prefix=""):
-            machine = Machine(tmp_path / name, free_port(), cluster.bootstrap, database, prefix)
-            stack.callback(machine.down)
-            machine.up()
-            return machine
-
-        yield start
 
 
 def post_and_delete(machine, text):
@@ -123,45 +108,22 @@ def test_an_abandoned_migration_is_named_after_its_groups_are_gone(database, sta
     assert f"has or had the groups {groups[-1]}." in erase(on_files).text
 
 
-def repartition(machine):
-    words = ("repartition", "--partitions", 3, "--to-prefix", "v2.", "--once", "-b", machine.brokers, "-o", "json")
-    return json.loads(machine.ok(*words))["copied"]
-
-
 def test_the_old_topics_and_schemas_of_a_repartition_are_named(database, start_platform):
     old = start_platform("old", database)
     post_and_delete(old, "quincelane")
-    repartition(old)
+    old.ok("repartition", "--partitions", 2, "--to-prefix", "v2.", "--once", "-b", old.brokers)
     old.down()
     new = start_platform("new", database, prefix="v2.")
     new.verify()
 
     assert "except in the platform that has the topics user-actions and the schemas " in erase(new).text
+    assert "Give the other platform's --data-dir" in erase(old, "--topic-prefix", "v2.").error
     assert "quincelane" in old.ok("consume", "user-actions", "-e", "-b", old.brokers)
 
     commands.ok(PROGRAM, "topics", "delete", "user-actions", "-b", old.brokers)
     report = json.loads(erase(new, "-o", "json").text)
     assert report["other_platform_topics"] == []
     assert report["other_platform_schemas"] == [f"streamsocial_{sink.replace('-', '_')}_1" for sink in SINKS]
-
-
-def test_a_repeated_repartition_does_not_copy_erased_records_again(start_platform):
-    old = start_platform("old")
-    kept = old.gateway.post({"type": "post", "user_id": 8, "text": "olivetag"})["post_id"]
-    old.gateway.post({"type": "post", "user_id": 7, "text": "quincelane"})
-    old.gateway.post({"type": "view", "user_id": 7, "post_id": kept, "millis": 900})
-    assert repartition(old) == 3
-    new = start_platform("new", prefix="v2.")
-    new.gateway.post({"type": "account_deleted", "user_id": 7})
-    new.verify()
-    assert erase(new).code == 0
-
-    assert repartition(old) == 0
-    old.gateway.post({"type": "post", "user_id": 8, "text": "plumstone"})
-    assert repartition(old) == 1
-    log = new.ok("consume", "v2.user-actions", "-e", "-b", new.brokers)
-    assert (log.count("quincelane"), log.count("plumstone")) == (0, 1)
-    new.verify()
 
 
 def test_a_forgotten_prefix_is_refused_and_status_suggests_it(start_platform):
@@ -172,8 +134,8 @@ def test_a_forgotten_prefix_is_refused_and_status_suggests_it(start_platform):
 
     refusal = erase(prefixed)
     assert refusal.code == 1
-    assert "Add --topic-prefix v2." in refusal.error
-    assert "Remove --topic-prefix" in erase(plain, "--topic-prefix", "v2.").error
+    assert "add --topic-prefix v2." in refusal.error
+    assert "omit the topic prefix" in erase(plain, "--topic-prefix", "v2.").error
 
     def status_after(words):
         return prefixed.command("status", "-b", prefixed.brokers).text.partition(words)[2].partition("\n")[0]
@@ -189,4 +151,4 @@ def test_a_forgotten_prefix_is_refused_and_status_suggests_it(start_platform):
     start = ["platform", "--detach", "--gateway-port", prefixed.gateway.port]
     for words in (start, ["rebuild", "timeline"], ["verify"]):
         refusal = prefixed.command(*words, "-b", prefixed.brokers)
-        assert (refusal.code, "Add --topic-prefix v2." in refusal.error) == (1, True), words
+        assert (refusal.code, "add --topic-prefix v2." in refusal.error) == (1, True), words

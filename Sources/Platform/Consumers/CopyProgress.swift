@@ -4,10 +4,17 @@ import Social
 
 /// How far earlier runs of a `TopicCopy` have come, according to the new topic itself.
 ///
-/// Every copy has a header with its source's topic, partition and offset. Erasure removes the headers of the records
-/// that it redacts. So a checkpoint follows each batch: a probe whose headers have the last offset of each source.
+/// Every copy has a header with its source's topic, partition and offset. That fails for redacted records: a copy loses
+/// its headers, and an original may map to another partition. So a checkpoint follows each round: a probe whose headers
+/// name the last event of each source partition.
 struct CopyProgress {
   typealias Header = (name: String, value: [UInt8]?)
+
+  /// A record of the source. The timestamp tells it from one that has reused its offset.
+  struct Position {
+    var offset: Int64
+    var timestamp: Int64
+  }
 
   private static let sourceHeader: String = "streamsocial_source"
   private static let checkpointHeader: String = "streamsocial_copied"
@@ -15,55 +22,76 @@ struct CopyProgress {
   private let source: String
   private let target: String
   /// For each source partition and new partition, the last offset that was copied there.
-  private var lastCopies: [[Int32: Int64]]
-  /// For each source partition, the offset up to which everything was copied.
-  private var checkpoints: [Int64]
-  /// The new partitions that erasure has archived. The others ignore checkpoints, so a lost tail is copied again.
+  private var lastCopies: [Int: [Int32: Int64]] = [:]
+  /// For each source partition, the event up to which everything was copied.
+  private var checkpoints: [Int: Position] = [:]
+  /// The new partitions that erasure has archived.
   var erasedPartitions: Set<Int32> = []
 
-  init(from source: String, partitions: Int, to target: String) {
+  init(from source: String, to target: String) {
     self.source = source
     self.target = target
-    lastCopies = Array(repeating: [:], count: partitions)
-    checkpoints = Array(repeating: -1, count: partitions)
   }
 
   /// Takes the next record of a new partition. Throws if it was copied from another topic.
   mutating func note(_ record: StoredRecord, in partition: Int32) throws(BrokerError) {
     for (name, value) in record.headers where name == Self.sourceHeader || name == Self.checkpointHeader {
       let parts: [Substring] = String(decoding: value ?? [], as: UTF8.self).split(separator: "@")
-      guard parts.count == 3, parts[0] == source, let number = Int(parts[1]), checkpoints.indices.contains(number),
-        let offset = Int64(parts[2])
-      else {
+      guard parts.count >= 3, parts[0] == source, let number = Int(parts[1]), let offset = Int64(parts[2]) else {
         let message: String = "\(target) has copies of \(parts.first ?? ""), not of \(source). Use another --to-prefix"
         throw .refused(code: .topicAlreadyExists, message: message)
       }
       if name == Self.sourceHeader {
-        lastCopies[number][partition] = offset
-      } else {
-        checkpoints[number] = max(checkpoints[number], offset)
+        lastCopies[number, default: [:]][partition] = offset
+      } else if let timestamp = parts.last.flatMap({ Int64($0) }) {
+        checkpoints[number] = Position(offset: offset, timestamp: timestamp)
       }
     }
   }
 
-  func hasCopied(_ offset: Int64, of number: Int, to partition: Int32) -> Bool {
-    offset <= lastCopies[number][partition] ?? -1
-      || offset <= checkpoints[number] && erasedPartitions.contains(partition)
+  /// Throws if more was copied than the source has. `logs` are the offsets of its partitions.
+  func checkSource(_ logs: [Range<Int64>]) throws(BrokerError) {
+    let copied: [(Int, Int64)] =
+      lastCopies.map { ($0.key, $0.value.values.max() ?? -1) } + checkpoints.map { ($0.key, $0.value.offset) }
+    for (number, offset) in copied where !logs.indices.contains(number) || offset >= logs[number].upperBound {
+      throw replacedSource(number)
+    }
+  }
+
+  /// Throws if another record was copied from this offset.
+  func checkSource(_ record: StoredRecord, in number: Int) throws(BrokerError) {
+    guard let last = checkpoints[number], last.offset == record.offset else { return }
+    if last.timestamp != record.timestamp { throw replacedSource(number) }
+  }
+
+  /// Only records that erasure may have redacted rely on checkpoints, so a new partition's lost tail is copied again.
+  func hasCopied(_ offset: Int64, of number: Int, to partition: Int32, isArchived: Bool) -> Bool {
+    if offset <= lastCopies[number]?[partition] ?? -1 { return true }
+    return (isArchived || erasedPartitions.contains(partition)) && offset <= checkpoints[number]?.offset ?? -1
   }
 
   func headers(forCopyOf record: StoredRecord, in number: Int) -> [Header] {
     let kept: [Header] = record.headers.filter { $0.name != Self.sourceHeader && $0.name != Self.checkpointHeader }
-    return kept + [(Self.sourceHeader, position(record.offset, in: number))]
+    return kept + [(Self.sourceHeader, Array("\(source)@\(number)@\(record.offset)".utf8))]
   }
 
-  /// Write it after the batch is acknowledged. `offsets` has the batch's last offset of each source partition.
-  func checkpoint(_ offsets: [Int: Int64], timestamp: Int64) -> TopicWriter.Record {
+  /// Call it when all events up to these are copied. Returns the checkpoint to write, unless it has no news.
+  mutating func advance(to lastEvents: [Int: Position]) -> TopicWriter.Record? {
+    let news: [Int: Position] = lastEvents.filter { $0.value.offset > checkpoints[$0.key]?.offset ?? -1 }
+    guard let timestamp = news.values.map(\.timestamp).max() else { return nil }
+    checkpoints.merge(news) { _, new in new }
+    let headers: [Header] = news.map { number, event in
+      (Self.checkpointHeader, Array("\(source)@\(number)@\(event.offset)@\(event.timestamp)".utf8))
+    }
     var random = SystemRandomNumberGenerator()
-    let id = EventID(milliseconds: timestamp, using: &random)
-    let headers: [Header] = offsets.map { (Self.checkpointHeader, position($0.value, in: $0.key)) }
-    let value: [UInt8] = Array(#"{"id":"\#(id)","type":"probe"}"#.utf8)
+    let value: [UInt8] = Array(#"{"id":"\#(EventID(milliseconds: timestamp, using: &random))","type":"probe"}"#.utf8)
     return TopicWriter.Record(partition: 0, value: value, headers: headers, timestamp: timestamp)
   }
 
-  private func position(_ offset: Int64, in number: Int) -> [UInt8] { Array("\(source)@\(number)@\(offset)".utf8) }
+  private func replacedSource(_ number: Int) -> BrokerError {
+    let message: String =
+      "\(source)-\(number) was recreated or truncated after it was copied to \(target), so it is unknown which of its "
+      + "events are missing there. Keep the old topics, and produce those events again, or use another --to-prefix"
+    return .refused(code: .offsetOutOfRange, message: message)
+  }
 }

@@ -24,7 +24,7 @@ public struct TopicCopy {
     var end: Int64 = 0
     /// Where it began. Erasure has moved the earlier records to the history.
     var start: Int64 = 0
-    var records: ArraySlice<(offset: Int64, copy: TopicWriter.Record)> = []
+    var records: ArraySlice<TopicWriter.Record> = []
   }
 
   private static let batchCount = 50_000
@@ -37,6 +37,8 @@ public struct TopicCopy {
   private var writer: TopicWriter
   private var sources: [Source] = []
   private var progress: CopyProgress
+  /// The last event that this run has read in each source partition.
+  private var lastEvents: [Int: CopyProgress.Position] = [:]
 
   /// The records that this run has copied, and all that it has read.
   public private(set) var (written, read) = (0, 0)
@@ -56,8 +58,9 @@ public struct TopicCopy {
     writer = try await TopicWriter(
       prefix + topic.name, servers: servers, clientID: "streamsocial-repartition", codec: .lz4)
     sources = reader.topic.partitions.map { _ in Source(range: 0..<0) }
-    progress = CopyProgress(from: topic.nameInCluster, partitions: sources.count, to: prefix + topic.name)
+    progress = CopyProgress(from: topic.nameInCluster, to: prefix + topic.name)
     progress = try await readProgress(in: prefix)
+    try await progress.checkSource(logs(of: reader.topic))
   }
 
   private func readProgress(in prefix: String) async throws -> CopyProgress {
@@ -76,9 +79,7 @@ public struct TopicCopy {
       let end = range.upperBound
       var stalls = 0
       while !range.isEmpty {
-        var records: [StoredRecord] = []
-        try await Self.read(&target, partition, &range) { records.append($0) }
-        for record in records { try progress.note(record, in: Int32(partition)) }
+        for record in try await Self.read(&target, partition, &range) { try progress.note(record, in: Int32(partition)) }
         guard range.upperBound < end else { continue }
         range = range.lowerBound..<end
         stalls = stalls + 1
@@ -110,50 +111,50 @@ public struct TopicCopy {
       if let next = try await next(of: number) { order.insert(next) }
     }
     var batch = [TopicWriter.Record]()
-    var lastOffsets: [Int: Int64] = [:]
     var bytes = 0
-    while let first = order.popFirst(), let (offset, record) = sources[first.source].records.popFirst() {
+    while let first = order.popFirst(), let record = sources[first.source].records.popFirst() {
       batch.append(record)
-      lastOffsets[first.source] = offset
       bytes += record.value?.count ?? 0
       if let next = try await next(of: first.source) { order.insert(next) }
       guard order.isEmpty || batch.count == Self.batchCount || bytes > 32 << 20 else { continue }
       written += try await writer.write(batch).count
-      _ = try await writer.write([progress.checkpoint(lastOffsets, timestamp: first.timestamp)])
       batch = []
-      lastOffsets = [:]
       bytes = 0
       report(self)
     }
+    if let checkpoint = progress.advance(to: lastEvents) { _ = try await writer.write([checkpoint]) }
   }
 
   /// Reads on until the source has a record to copy. Nil at the end of the round.
   private mutating func next(of number: Int) async throws -> Waiting? {
     while sources[number].records.isEmpty, !sources[number].range.isEmpty {
-      var records: [(offset: Int64, copy: TopicWriter.Record)] = []
-      var count = 0
-      let (topic, counts, progress) = (topic, counts, progress)
-      func take(_ record: StoredRecord) {
-        count += 1
-        guard let partition = Self.partition(of: record.value ?? [], from: number, in: topic, counts),
-          !progress.hasCopied(record.offset, of: number, to: partition)
-        else { return }
-        let copy = TopicWriter.Record(
-          partition: partition, key: record.key, value: record.value,
-          headers: progress.headers(forCopyOf: record, in: number), timestamp: record.timestamp)
-        records.append((record.offset, copy))
-      }
-      if case let range = sources[number].range, range.lowerBound < sources[number].start {
-        let piece = try await histories.read(self.name(number), from: range.lowerBound)
-        piece.records.filter { range.contains($0.offset) }.forEach(take)
+      // An emptied slice would keep its old records in memory.
+      sources[number].records = []
+      let records: [StoredRecord]
+      let range = sources[number].range
+      let isArchived = range.lowerBound < sources[number].start
+      if isArchived {
+        let piece = try await histories.read(name(number), from: range.lowerBound)
+        records = piece.records.filter { range.contains($0.offset) }
         sources[number].range = min(piece.next, range.upperBound)..<range.upperBound
       } else {
-        try await Self.read(&reader, number, &sources[number].range, take)
+        records = try await Self.read(&reader, number, &sources[number].range)
       }
-      sources[number].records = records[...]
-      read += count
+      read += records.count
+      for record in records { try take(record, from: number, isArchived: isArchived) }
     }
-    return sources[number].records.first.map { Waiting(timestamp: $0.copy.timestamp ?? 0, source: number) }
+    return sources[number].records.first.map { Waiting(timestamp: $0.timestamp ?? 0, source: number) }
+  }
+
+  private mutating func take(_ record: StoredRecord, from number: Int, isArchived: Bool) throws {
+    try progress.checkSource(record, in: number)
+    guard let partition = Self.partition(of: record.value ?? [], from: number, in: topic, counts) else { return }
+    lastEvents[number] = CopyProgress.Position(offset: record.offset, timestamp: record.timestamp)
+    if progress.hasCopied(record.offset, of: number, to: partition, isArchived: isArchived) { return }
+    let copy = TopicWriter.Record(
+      partition: partition, key: record.key, value: record.value,
+      headers: progress.headers(forCopyOf: record, in: number), timestamp: record.timestamp)
+    sources[number].records.append(copy)
   }
 
   private func name(_ number: Int) -> PartitionName { PartitionName(topic, Int32(number)) }
@@ -172,18 +173,18 @@ public struct TopicCopy {
     return Int32(old) % counts[topic]
   }
 
-  private static func read(
-    _ reader: inout TopicReader, _ partition: Int, _ range: inout Range<Int64>, _ take: (StoredRecord) -> Void
-  )
-    async throws
+  private static func read(_ reader: inout TopicReader, _ partition: Int, _ range: inout Range<Int64>) async throws
+    -> [StoredRecord]
   {
+    var records: [StoredRecord] = []
     let fetched = try await reader.read(Int32(partition), from: range.lowerBound, maxBytes: 256 << 10)
     let next = try fetched.records(at: range) { record, _ in
-      take(StoredRecord(record))
+      records.append(StoredRecord(record))
       return true
     }
     // Without progress, an open transaction holds back the rest. The next round tries again.
     range = next > range.lowerBound ? min(next, range.upperBound)..<range.upperBound : next..<next
+    return records
   }
 
   private func logs(of topic: TopicDescription) async throws -> [Range<Int64>] {

@@ -2,22 +2,22 @@ import Sinks
 import Social
 
 /// With a forgotten prefix, a command would serve, write or erase the log of another platform.
-struct WrongTopicPrefix: Error, CustomStringConvertible {
+package struct WrongTopicPrefix: Error, CustomStringConvertible {
   let directory: String
   /// The prefix that the platform in the directory last started with.
   let used: String
 
-  static func check(in directory: String) throws(WrongTopicPrefix) {
+  package static func check(in directory: String) throws(WrongTopicPrefix) {
     guard let used = FolderNote.topicPrefix(in: directory).lines.first, used != TopicPrefix.ofThisProcess else {
       return
     }
     throw WrongTopicPrefix(directory: directory, used: used)
   }
 
-  var description: String {
-    let remedy: String =
-      used.isEmpty ? "Remove --topic-prefix and $\(TopicPrefix.variable)" : "Add --topic-prefix \(used)"
+  package var description: String {
+    let remedy: String = used.isEmpty ? "omit the topic prefix" : "add --topic-prefix \(used)"
     return "the platform in \(directory) reads \(used)\(SocialTopic.userActions.name), not "
-      + "\(SocialTopic.userActions.nameInCluster). \(remedy), or give another --data-dir"
+      + "\(SocialTopic.userActions.nameInCluster). Give the other platform's --data-dir, or \(remedy) if you mean this "
+      + "one. To change a directory's prefix, see docs/guides/refusals.md#the-platform"
   }
 }

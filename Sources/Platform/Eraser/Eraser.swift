@@ -27,6 +27,8 @@ package struct Eraser: Sendable {
   }
 
   private func run(on host: LocalEraserHost) throws -> Report {
+    // Even with a database, the folder has `import.db`.
+    try WrongTopicPrefix.check(in: options.directory)
     let servers = options.servers
     let counts = try WorkerThread.wait { try await PlatformTopics.counts(on: servers, creating: false) }
     let cluster = try host.connect()

@@ -24,7 +24,7 @@ enum Verify {
       Example("streamsocial verify -b kafka-1:9092 --data-dir /var/lib/streamsocial", "a platform on any Kafka cluster"),
     ]
   ) { arguments in
-    let servers = try SharedOptions.servers(arguments)
+    let servers = try await PlatformWatch.servers(arguments)
     let place = try SharedOptions.results(arguments)
     let check = ResultsCheck(bootstrapServers: servers, results: place)
     let line = Mutex(ProgressLine())
