@@ -1,12 +1,15 @@
 """A repeated `repartition` copies each event once, whatever has happened to the old and the new topics."""
 
 import json
+import signal
+import subprocess
 
 import confluent_kafka
 import pytest
 
 from support import commands
 from support.paths import PROGRAM
+from support.platform.gateway import new_id
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 
@@ -102,3 +105,58 @@ def test_a_recreated_source_is_refused(start_platform, posts):
     refusal = repartition(again)
     assert refusal.code != 0
     assert "was recreated or truncated after it was copied to v2.user-actions" in refusal.error
+
+
+def create_topics(cluster, prefix):
+    for name in ("user-actions", "content-interactions", "system-events"):
+        cluster.create_topic(prefix + name, partitions=1)
+
+
+def produce_post(cluster, topic):
+    event = {"id": new_id(), "type": "post", "user_id": 7, "text": "quincelane"}
+    commands.ok(PROGRAM, "produce", topic, "--raw", "-b", cluster.bootstrap, given=json.dumps(event) + "\n")
+
+
+def command(cluster, old, new):
+    words = ["repartition", "--partitions", "1", "--topic-prefix", old, "--to-prefix", new]
+    return [PROGRAM, *words, "-b", cluster.bootstrap]
+
+
+def test_a_source_that_is_recreated_during_the_copy_is_refused(cluster):
+    create_topics(cluster, "a.")
+    for _ in range(3):
+        produce_post(cluster, "a.user-actions")
+    with subprocess.Popen(command(cluster, "a.", "b."), stderr=subprocess.PIPE, text=True) as copy:
+        try:
+            assert "are copied" in copy.stderr.readline()
+            copy.send_signal(signal.SIGSTOP)
+            commands.ok(PROGRAM, "topics", "delete", "a.user-actions", "-b", cluster.bootstrap)
+            cluster.create_topic("a.user-actions", partitions=1)
+            for _ in range(5):
+                produce_post(cluster, "a.user-actions")
+            copy.send_signal(signal.SIGCONT)
+            assert "a.user-actions was recreated during the copy" in copy.communicate(timeout=90)[1]
+        finally:
+            copy.kill()
+    assert "was recreated or truncated" in commands.run(*command(cluster, "a.", "b."), "--once").error
+
+
+def test_copying_back_is_refused(cluster):
+    create_topics(cluster, "c.")
+    produce_post(cluster, "c.user-actions")
+    commands.ok(*command(cluster, "c.", "d."), "--once")
+
+    assert "d.user-actions has copies of c.user-actions" in commands.run(*command(cluster, "d.", "c."), "--once").error
+    log = commands.ok(PROGRAM, "consume", "c.user-actions", "-e", "-b", cluster.bootstrap).text
+    assert log.count("quincelane") == 1
+
+
+def test_the_short_segments_of_a_running_erasure_are_not_inherited(cluster):
+    create_topics(cluster, "e.")
+    commands.ok(PROGRAM, "topics", "alter", "e.user-actions", "--config", "segment.ms=1000", "-b", cluster.bootstrap)
+    commands.ok(*command(cluster, "e.", "f."), "--once")
+
+    def describe(topic):
+        return commands.ok(PROGRAM, "topics", "describe", topic, "-b", cluster.bootstrap).text
+
+    assert ["segment.ms" in describe(topic) for topic in ("e.user-actions", "f.user-actions")] == [True, False]

@@ -21,6 +21,8 @@ struct CopyProgress {
 
   private let source: String
   private let target: String
+  /// How the header of a copy from the new topic begins.
+  private let targetMark: [UInt8]
   /// For each source partition and new partition, the last offset that was copied there.
   private var lastCopies: [Int: [Int32: Int64]] = [:]
   /// For each source partition, the event up to which everything was copied.
@@ -31,11 +33,12 @@ struct CopyProgress {
   init(from source: String, to target: String) {
     self.source = source
     self.target = target
+    targetMark = Array("\(target)@".utf8)
   }
 
   /// Takes the next record of a new partition. Throws if it was copied from another topic.
   mutating func note(_ record: StoredRecord, in partition: Int32) throws(BrokerError) {
-    for (name, value) in record.headers where name == Self.sourceHeader || name == Self.checkpointHeader {
+    for (name, value) in record.headers where Self.isOwn((name, value)) {
       let parts: [Substring] = String(decoding: value ?? [], as: UTF8.self).split(separator: "@")
       guard parts.count >= 3, parts[0] == source, let number = Int(parts[1]), let offset = Int64(parts[2]) else {
         let message: String = "\(target) has copies of \(parts.first ?? ""), not of \(source). Use another --to-prefix"
@@ -58,8 +61,14 @@ struct CopyProgress {
     }
   }
 
-  /// Throws if another record was copied from this offset.
+  /// Throws if the record came from the new topic, or another one was copied from its offset.
   func checkSource(_ record: StoredRecord, in number: Int) throws(BrokerError) {
+    if record.headers.contains(where: { Self.isOwn($0) && $0.value?.starts(with: targetMark) == true }) {
+      let message: String =
+        "\(source) has copies of \(target). Copying back would duplicate events and restore erased ones. "
+        + "Use another --to-prefix"
+      throw .refused(code: .topicAlreadyExists, message: message)
+    }
     guard let last = checkpoints[number], last.offset == record.offset else { return }
     if last.timestamp != record.timestamp { throw replacedSource(number) }
   }
@@ -71,7 +80,7 @@ struct CopyProgress {
   }
 
   func headers(forCopyOf record: StoredRecord, in number: Int) -> [Header] {
-    let kept: [Header] = record.headers.filter { $0.name != Self.sourceHeader && $0.name != Self.checkpointHeader }
+    let kept: [Header] = record.headers.filter { !Self.isOwn($0) }
     return kept + [(Self.sourceHeader, Array("\(source)@\(number)@\(record.offset)".utf8))]
   }
 
@@ -87,6 +96,8 @@ struct CopyProgress {
     let value: [UInt8] = Array(#"{"id":"\#(EventID(milliseconds: timestamp, using: &random))","type":"probe"}"#.utf8)
     return TopicWriter.Record(partition: 0, value: value, headers: headers, timestamp: timestamp)
   }
+
+  private static func isOwn(_ header: Header) -> Bool { header.name == sourceHeader || header.name == checkpointHeader }
 
   private func replacedSource(_ number: Int) -> BrokerError {
     let message: String =

@@ -1,4 +1,5 @@
 import BrokerLogs
+import Erasure
 import KafkaClient
 import Primitives
 import Sinks
@@ -73,6 +74,8 @@ public enum PlatformTopics {
       settings = try await admin.settings(ofTopic: topic.nameInCluster)
         .filter { $0.name == "retention.ms" || $0.isOwn && !$0.name.contains("timestamp") && !$0.name.contains("throttled") }
         .filter { $0.name != "cleanup.policy" }
+        // An erasure shortens the segments for a moment.
+        .filter { $0.name != "segment.ms" || $0.value != "\(ErasurePass.shortSegment)" }
         .map { ($0.name, $0.value) } + [("message.timestamp.type", "CreateTime")]
     }
     // The brokers' default may be compaction.

@@ -33,6 +33,8 @@ public struct TopicCopy {
   private let counts: PartitionCounts
   private let servers: String
   private var reader: TopicReader
+  /// The source at the start. The reader would also follow a recreated topic.
+  private let original: TopicDescription
   private let histories: Histories
   private var writer: TopicWriter
   private var sources: [Source] = []
@@ -55,12 +57,13 @@ public struct TopicCopy {
     self.servers = servers
     histories = Histories(servers: servers)
     reader = try await TopicReader(topic.nameInCluster, servers: servers, clientID: "streamsocial-repartition")
+    original = reader.topic
     writer = try await TopicWriter(
       prefix + topic.name, servers: servers, clientID: "streamsocial-repartition", codec: .lz4)
     sources = reader.topic.partitions.map { _ in Source(range: 0..<0) }
     progress = CopyProgress(from: topic.nameInCluster, to: prefix + topic.name)
     progress = try await readProgress(in: prefix)
-    try await progress.checkSource(logs(of: reader.topic))
+    try await progress.checkSource(logs(of: original))
   }
 
   private func readProgress(in prefix: String) async throws -> CopyProgress {
@@ -79,7 +82,8 @@ public struct TopicCopy {
       let end = range.upperBound
       var stalls = 0
       while !range.isEmpty {
-        for record in try await Self.read(&target, partition, &range) { try progress.note(record, in: Int32(partition)) }
+        let records = try await Self.read(&target, partition, &range)
+        for record in records { try progress.note(record, in: Int32(partition)) }
         guard range.upperBound < end else { continue }
         range = range.lowerBound..<end
         stalls = stalls + 1
@@ -102,7 +106,7 @@ public struct TopicCopy {
     let ends = await reader.ends()
     if sources.indices.allSatisfy({ ends[Int32($0)] == sources[$0].range.lowerBound }), !isHeldBack { return }
     var order = Heap<Waiting>()
-    for (number, log) in try await logs(of: reader.topic).enumerated() {
+    for (number, log) in try await logs(of: original).enumerated() {
       var start = sources[number].range.lowerBound
       if start < log.lowerBound { start = max(start, try await histories.beginning(of: name(number)).first) }
       sources[number].start = log.lowerBound
@@ -196,6 +200,10 @@ public struct TopicCopy {
         let admin = try await Admin.connect(to: servers)
         let starts = try await admin.offsets(of: places, at: .earliest, timeout: .seconds(2))
         let ends = try await admin.offsets(of: places, at: .latest, timeout: .seconds(2))
+        let present = try await admin.broker.clusterState(ofTopics: [topic.name], timeout: .seconds(2)).topics
+        if present.contains(where: { $0.error == nil && $0.id != topic.id }) {
+          throw .refused(code: .topicAlreadyExists, message: "\(topic.name) was recreated during the copy")
+        }
         let logs = places.compactMap { place in ends[place].flatMap { end in starts[place].map { min($0, end)..<end } }
         }
         // A partition is missing while its leader changes.

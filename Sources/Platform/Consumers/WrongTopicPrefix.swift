@@ -15,7 +15,8 @@ package struct WrongTopicPrefix: Error, CustomStringConvertible {
   }
 
   package var description: String {
-    let remedy: String = used.isEmpty ? "omit the topic prefix" : "add --topic-prefix \(used)"
+    let remedy: String =
+      used.isEmpty ? "omit the topic prefix" : "add --topic-prefix \(used) (for `up`: \(TopicPrefix.variable)=\(used))"
     return "the platform in \(directory) reads \(used)\(SocialTopic.userActions.name), not "
       + "\(SocialTopic.userActions.nameInCluster). Give the other platform's --data-dir, or \(remedy) if you mean this "
       + "one. To change a directory's prefix, see docs/guides/refusals.md#the-platform"
