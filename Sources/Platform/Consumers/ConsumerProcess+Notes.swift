@@ -20,7 +20,7 @@ extension ConsumerProcess {
     var pause: Duration = .seconds(1)
     while !Task.isCancelled {
       if let groups = try? await timelineGroups() {
-        do throws(DatabaseError) { try note.write(Set(note.lines + groups).sorted()) } catch { say("\(error)") }
+        do throws(DatabaseError) { try note.write(Set(note.lines() + groups).sorted()) } catch { say("\(error)") }
         if mustWarn, let group = groups.last(where: { GroupOwner(group: $0)?.isDatabase == true }) {
           say(
             "building SQLite views, although a platform on PostgreSQL has read these topics (group \(group)). "

@@ -1,18 +1,25 @@
 import Erasure
 import KafkaClient
+import Sinks
 import Social
 
 /// How far earlier runs of a `TopicCopy` have come, according to the new topic itself.
 ///
 /// Every copy has a header with its source's topic, partition and offset. That fails for redacted records: a copy loses
-/// its headers, and an original may map to another partition. So a checkpoint follows each round: a probe whose headers
-/// name the last event of each source partition.
+/// its headers and perhaps its id, and an original may map to another partition. So a checkpoint follows each round: a
+/// probe whose headers name the last event of each source partition.
 struct CopyProgress {
   typealias Header = (name: String, value: [UInt8]?)
 
   /// A record of the source. The timestamp tells it from one that has reused its offset.
   struct Position {
     var offset: Int64
+    var timestamp: Int64
+  }
+
+  /// What a copy keeps when it is redacted.
+  private struct Slot: Hashable {
+    var partition: Int32
     var timestamp: Int64
   }
 
@@ -27,8 +34,10 @@ struct CopyProgress {
   private var lastCopies: [Int: [Int32: Int64]] = [:]
   /// For each source partition, the event up to which everything was copied.
   private var checkpoints: [Int: Position] = [:]
-  /// The new partitions that erasure has archived.
-  var erasedPartitions: Set<Int32> = []
+  /// The redacted records of the new topic that have no header, with the ids that are left.
+  private var redacted: [Slot: Set<EventID>] = [:]
+  /// For each new partition that has lost its first records, the time before which its retention deletes a copy.
+  var expiredBefore: [Int32: Int64] = [:]
 
   init(from source: String, to target: String) {
     self.source = source
@@ -38,6 +47,10 @@ struct CopyProgress {
 
   /// Takes the next record of a new partition. Throws if it was copied from another topic.
   mutating func note(_ record: StoredRecord, in partition: Int32) throws(BrokerError) {
+    if record.headers.isEmpty, let value = record.value, Blank.isMarked(value) {
+      let slot = Slot(partition: partition, timestamp: record.timestamp)
+      redacted[slot, default: []].formUnion([Self.id(in: value)].compactMap(\.self))
+    }
     for (name, value) in record.headers where Self.isOwn((name, value)) {
       let parts: [Substring] = String(decoding: value ?? [], as: UTF8.self).split(separator: "@")
       guard parts.count >= 3, parts[0] == source, let number = Int(parts[1]), let offset = Int64(parts[2]) else {
@@ -73,10 +86,15 @@ struct CopyProgress {
     if last.timestamp != record.timestamp { throw replacedSource(number) }
   }
 
-  /// Only records that erasure may have redacted rely on checkpoints, so a new partition's lost tail is copied again.
-  func hasCopied(_ offset: Int64, of number: Int, to partition: Int32, isArchived: Bool) -> Bool {
-    if offset <= lastCopies[number]?[partition] ?? -1 { return true }
-    return (isArchived || erasedPartitions.contains(partition)) && offset <= checkpoints[number]?.offset ?? -1
+  /// Only redacted records rely on checkpoints, so a new partition's lost tail is copied again.
+  func needsCopy(_ record: StoredRecord, of number: Int, in partition: Int32, isArchived: Bool) -> Bool {
+    if record.offset <= lastCopies[number]?[partition] ?? -1 { return false }
+    if record.timestamp < expiredBefore[partition] ?? .min { return false }
+    let value: [UInt8] = record.value ?? []
+    let isCheckpointed: Bool = record.offset <= checkpoints[number]?.offset ?? -1
+    if isCheckpointed, isArchived, Blank.isMarked(value) { return false }
+    guard let ids = redacted[Slot(partition: partition, timestamp: record.timestamp)] else { return true }
+    return !isCheckpointed && Self.id(in: value).map(ids.contains) != true
   }
 
   func headers(forCopyOf record: StoredRecord, in number: Int) -> [Header] {
@@ -95,6 +113,10 @@ struct CopyProgress {
     var random = SystemRandomNumberGenerator()
     let value: [UInt8] = Array(#"{"id":"\#(EventID(milliseconds: timestamp, using: &random))","type":"probe"}"#.utf8)
     return TopicWriter.Record(partition: 0, value: value, headers: headers, timestamp: timestamp)
+  }
+
+  private static func id(in value: [UInt8]) -> EventID? {
+    ((try? Event(json: value)) ?? Blank.event(ofStub: value))?.id
   }
 
   private static func isOwn(_ header: Header) -> Bool { header.name == sourceHeader || header.name == checkpointHeader }

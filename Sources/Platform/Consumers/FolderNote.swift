@@ -16,14 +16,16 @@ package struct FolderNote: Sendable {
   }
 
   /// Empty if the file is missing.
-  package var lines: [String] {
-    let text: String = SmallFile.text(of: path) ?? ""
-    return text.split(separator: "\n", omittingEmptySubsequences: false).dropLast().map(String.init)
+  package func lines() throws(DatabaseError) -> [String] {
+    guard access(path, F_OK) == 0 else { return [] }
+    guard let text = SmallFile.text(of: path) else { throw .unreadable(path, reason: errorText()) }
+    let lines: [Substring] = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
+    return lines.dropLast(lines.last == "" ? 1 : 0).map(String.init)
   }
 
   /// Replaces the file atomically.
   func write(_ lines: [String]) throws(DatabaseError) {
-    guard self.lines != lines else { return }
+    guard try self.lines() != lines else { return }
     let draft: String = path + ".tmp"
     let descriptor: Int32 = open(draft, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0o644)
     guard descriptor >= 0 else { throw .unreadable(draft, reason: errorText()) }

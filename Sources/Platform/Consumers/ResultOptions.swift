@@ -37,7 +37,7 @@ public enum ResultOptions {
     try applyTopicPrefix(arguments)
     if arguments.has(database) { setenv(databaseVariable, arguments[database], 1) }
     let (directory, address): (String, String?) = (dataDirectory + "/platform", Shell.environment(databaseVariable))
-    // A database and a prefix identify a platform without its folder.
+    // A prefix that is given was not forgotten, and with a database the folder's views are not used.
     if address == nil || TopicPrefix.ofThisProcess.isEmpty { try WrongTopicPrefix.check(in: directory) }
     guard let address else { return .files(directory) }
     do throws(DatabaseError) {

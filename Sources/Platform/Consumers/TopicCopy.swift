@@ -24,6 +24,8 @@ public struct TopicCopy {
     var end: Int64 = 0
     /// Where it began. Erasure has moved the earlier records to the history.
     var start: Int64 = 0
+    /// The last record that was read. The next round reads it again, to notice a truncation.
+    var last: CopyProgress.Position?
     var records: ArraySlice<TopicWriter.Record> = []
   }
 
@@ -70,11 +72,12 @@ public struct TopicCopy {
     var progress = progress
     let archives = Histories(servers: servers, prefix: prefix)
     var target = try await TopicReader(prefix + topic.name, servers: servers, clientID: "streamsocial-repartition")
+    var shortened: [Int32] = []
     for (partition, var range) in try await logs(of: target.topic).enumerated() {
       // The new platform may have erased already.
       var offset = range.lowerBound == 0 ? 0 : try await archives.beginning(of: name(partition)).first
+      if offset > 0 { shortened.append(Int32(partition)) }
       while offset < range.lowerBound {
-        progress.erasedPartitions.insert(Int32(partition))
         let piece = try await archives.read(name(partition), from: offset)
         for record in piece.records { try progress.note(record, in: Int32(partition)) }
         offset = piece.next
@@ -97,7 +100,19 @@ public struct TopicCopy {
         try await Task.sleep(for: .milliseconds(200))
       }
     }
+    if !shortened.isEmpty, let time = try await retentionLimit(of: target.topic.name) {
+      for partition in shortened { progress.expiredBefore[partition] = time }
+    }
     return progress
+  }
+
+  /// The time before which the topic's records have expired. Nil if it keeps them forever.
+  private func retentionLimit(of name: String) async throws -> Int64? {
+    let settings = try await Admin.connect(to: servers).settings(ofTopic: name)
+    guard let retention = settings.first(where: { $0.name == "retention.ms" }).flatMap({ Int64($0.value) }) else {
+      return nil
+    }
+    return retention < 0 ? nil : WallClock.milliseconds - retention
   }
 
   /// Copies the records that the topic has now. `report` is called after each batch.
@@ -108,6 +123,8 @@ public struct TopicCopy {
     var order = Heap<Waiting>()
     for (number, log) in try await logs(of: original).enumerated() {
       var start = sources[number].range.lowerBound
+      guard start <= log.upperBound else { throw truncation(of: number) }
+      if start < log.upperBound, let last = sources[number].last, log.contains(last.offset) { start = last.offset }
       if start < log.lowerBound { start = max(start, try await histories.beginning(of: name(number)).first) }
       sources[number].start = log.lowerBound
       sources[number].range = start..<max(start, log.upperBound)
@@ -121,12 +138,28 @@ public struct TopicCopy {
       bytes += record.value?.count ?? 0
       if let next = try await next(of: first.source) { order.insert(next) }
       guard order.isEmpty || batch.count == Self.batchCount || bytes > 32 << 20 else { continue }
-      written += try await writer.write(batch).count
+      try await write(batch)
       batch = []
       bytes = 0
       report(self)
     }
     if let checkpoint = progress.advance(to: lastEvents) { _ = try await writer.write([checkpoint]) }
+  }
+
+  private mutating func write(_ batch: [TopicWriter.Record]) async throws {
+    do {
+      written += try await writer.write(batch).count
+    } catch BrokerError.refused(.messageTooLarge, _) {
+      let size: Int = batch.map(\.mostBytes).max() ?? 0
+      let message: String =
+        "a record of \(original.name) does not fit into \(writer.topic.name) with the header of a copy. "
+        + "Raise max.message.bytes of \(writer.topic.name) to \(size), and run this command again"
+      throw BrokerError.refused(code: .messageTooLarge, message: message)
+    }
+  }
+
+  private func truncation(of number: Int) -> BrokerError {
+    .refused(code: .offsetOutOfRange, message: "\(original.name)-\(number) was truncated during the copy")
   }
 
   /// Reads on until the source has a record to copy. Nil at the end of the round.
@@ -144,17 +177,23 @@ public struct TopicCopy {
       } else {
         records = try await Self.read(&reader, number, &sources[number].range)
       }
-      read += records.count
       for record in records { try take(record, from: number, isArchived: isArchived) }
     }
     return sources[number].records.first.map { Waiting(timestamp: $0.timestamp ?? 0, source: number) }
   }
 
   private mutating func take(_ record: StoredRecord, from number: Int, isArchived: Bool) throws {
+    if let last = sources[number].last, record.offset == last.offset {
+      guard record.timestamp == last.timestamp else { throw truncation(of: number) }
+      return
+    }
+    let position = CopyProgress.Position(offset: record.offset, timestamp: record.timestamp)
+    sources[number].last = position
+    read += 1
     try progress.checkSource(record, in: number)
     guard let partition = Self.partition(of: record.value ?? [], from: number, in: topic, counts) else { return }
-    lastEvents[number] = CopyProgress.Position(offset: record.offset, timestamp: record.timestamp)
-    if progress.hasCopied(record.offset, of: number, to: partition, isArchived: isArchived) { return }
+    lastEvents[number] = position
+    guard progress.needsCopy(record, of: number, in: partition, isArchived: isArchived) else { return }
     let copy = TopicWriter.Record(
       partition: partition, key: record.key, value: record.value,
       headers: progress.headers(forCopyOf: record, in: number), timestamp: record.timestamp)

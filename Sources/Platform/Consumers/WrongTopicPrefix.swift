@@ -7,8 +7,8 @@ package struct WrongTopicPrefix: Error, CustomStringConvertible {
   /// The prefix that the platform in the directory last started with.
   let used: String
 
-  package static func check(in directory: String) throws(WrongTopicPrefix) {
-    guard let used = FolderNote.topicPrefix(in: directory).lines.first, used != TopicPrefix.ofThisProcess else {
+  package static func check(in directory: String) throws {
+    guard let used = try FolderNote.topicPrefix(in: directory).lines().first, used != TopicPrefix.ofThisProcess else {
       return
     }
     throw WrongTopicPrefix(directory: directory, used: used)

@@ -45,7 +45,7 @@ extension OtherPlatforms {
     }
     let own: [String] = try options.results.database?.generations().map(\.group) ?? [Sink.timeline.fileGroup]
     let note: FolderNote = .timelineGroups(in: options.directory)
-    let noted: [String] = GroupOwner.foreignGroups(among: note.lines, own: own)
+    let noted: [String] = try GroupOwner.foreignGroups(among: note.lines(), own: own)
     groups = Set(GroupOwner.foreignGroups(among: allGroups.map(\.id), own: own) + noted).sorted()
     groupNote = noted.isEmpty ? nil : note.path
     topics = allTopics.filter(Self.hasForeignEvents)

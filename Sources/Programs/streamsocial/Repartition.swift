@@ -23,7 +23,7 @@ enum Repartition {
       stop the old one. If you have imported, copy DIR/platform/import.db to the new directory.
 
       This command copies new events until the old topics have been silent for 12 s. An outage looks the same, so run it
-      again with --once before you delete them. Nothing is copied twice, also after an interruption. Do not run two of it
+      again with --once before you delete them. A new run continues where the last one ended. Do not run two of it
       at once. The new topics get the settings and the number of replicas of the old ones.
       """,
     options: [
@@ -44,7 +44,7 @@ enum Repartition {
         "--to-prefix is also the prefix of the old topics. Correct or remove --topic-prefix and $\(TopicPrefix.variable)",
         path: arguments.path)
     }
-    let old = try await PlatformTopics.counts(on: servers, creating: false)
+    let old = try await oldCounts(on: servers)
     try await ConsumerRepair.requireWholeLog([.userActions], arguments)
     let wanted = PartitionCounts(
       userActions: Int32(arguments[partitions]), contentInteractions: old[.contentInteractions],
@@ -69,6 +69,14 @@ enum Repartition {
     Terminal.print(
       arguments[SharedOptions.output] == "json" ? json.text() : "Events copied by this run: \(Text.grouped(written))")
     return .success
+  }
+
+  private static func oldCounts(on servers: String) async throws -> PartitionCounts {
+    do {
+      return try await PlatformTopics.counts(on: servers, creating: false)
+    } catch ConsumerError.topicMissing(let name) {
+      throw ClusterError(.notPossible, "there is no topic \(name) to copy. Check -b and --topic-prefix")
+    }
   }
 
   private static func follow(_ copies: inout [TopicCopy], once: Bool, caughtUp: () -> Void) async throws {

@@ -73,7 +73,7 @@ enum Status {
     let folder = SharedOptions.connectDirectory
     let place: ClusterPlace = arguments.has(folder) ? .directory(arguments[folder]) : SharedOptions.place(arguments)
     let note: FolderNote = .topicPrefix(in: arguments[SharedOptions.dataDirectory] + "/platform")
-    let prefix: String = note.lines.first ?? ""
+    let prefix: String = (try? note.lines())?.first ?? ""
     return place.command("erase --now") + (prefix.isEmpty ? "" : " --topic-prefix \(Shell.word(prefix))")
   }
 
