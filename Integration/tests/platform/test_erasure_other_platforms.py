@@ -152,3 +152,17 @@ def test_a_forgotten_prefix_is_refused_and_status_suggests_it(start_platform):
     for words in (start, ["rebuild", "timeline"], ["verify"]):
         refusal = prefixed.command(*words, "-b", prefixed.brokers)
         assert (refusal.code, "add --topic-prefix v2." in refusal.error) == (1, True), words
+
+
+@pytest.mark.parametrize("saved", [b"v2.", b"v2.\r\n", b"\xef\xbb\xbfv2.\n", None])
+def test_an_edited_or_unreadable_prefix_does_not_count_as_missing(tmp_path, saved):
+    note = tmp_path / "platform" / "topic-prefix"
+    note.parent.mkdir()
+    if saved is None:
+        note.mkdir()
+    else:
+        note.write_bytes(saved)
+
+    refusal = commands.run(PROGRAM, "verify", "--data-dir", tmp_path, "-b", f"127.0.0.1:{free_port()}")
+    assert refusal.code == 1
+    assert ("add --topic-prefix v2. " if saved else str(note)) in refusal.error

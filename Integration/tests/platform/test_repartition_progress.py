@@ -1,10 +1,16 @@
 """A repeated `repartition` copies each event once, whatever has happened to the old and the new topics."""
 
+import contextlib
 import json
+import random
+import re
+import shutil
 import signal
 import subprocess
+import time
 
 import confluent_kafka
+import confluent_kafka.admin
 import pytest
 
 from support import commands
@@ -67,27 +73,81 @@ def test_what_the_old_platform_has_erased_is_not_copied_again(start_platform):
     assert copied(old) == 0
 
 
+def records_of(machine, topic):
+    settings = {"bootstrap.servers": machine.brokers, "group.id": "test", "enable.partition.eof": True}
+    with contextlib.closing(confluent_kafka.Consumer(settings)) as consumer:
+        partitions = set(consumer.list_topics(topic, 30).topics[topic].partitions)
+        consumer.assign([confluent_kafka.TopicPartition(topic, number, 0) for number in partitions])
+        records = []
+        while partitions:
+            record = consumer.poll(30)
+            if record.error():
+                partitions.discard(record.partition())
+            else:
+                records.append(record)
+        return records
+
+
+def produce(servers, topic, value, **fields):
+    producer = confluent_kafka.Producer({"bootstrap.servers": servers, "message.max.bytes": 2 << 20})
+    errors = []
+    producer.produce(topic, value, on_delivery=lambda error, _: errors.append(error), **fields)
+    producer.flush(30)
+    assert errors == [None]
+
+
+def copy_without_checkpoint(old):
+    """Leaves the new topic as an interruption does."""
+    count = copied(old)
+    old.down()
+    copies = [record for record in records_of(old, "v2.user-actions") if b"probe" not in record.value()]
+    assert len(copies) == count > 0
+    commands.ok(PROGRAM, "topics", "delete", "v2.user-actions", "-b", old.brokers)
+    settings = ["--partitions", 7, "--config", "retention.ms=-1"]
+    commands.ok(PROGRAM, "topics", "create", "v2.user-actions", *settings, "-b", old.brokers)
+    for copy in copies:
+        place = {"key": copy.key(), "partition": copy.partition(), "timestamp": copy.timestamp()[1]}
+        produce(old.brokers, "v2.user-actions", copy.value(), headers=copy.headers(), **place)
+
+
 def test_a_run_that_copies_nothing_writes_the_missing_checkpoint(start_platform):
     old = start_platform("old")
     post(old, 7, "quincelane")
     post(old, 14, "olivetag")
-    assert copied(old) == 2
-    old.down()
-    # Leaves the copies without their checkpoint, as after an interruption.
-    consumer = confluent_kafka.Consumer({"bootstrap.servers": old.brokers, "group.id": "test"})
-    consumer.assign([confluent_kafka.TopicPartition("v2.user-actions", 0, 0)])
-    first, second, checkpoint = consumer.consume(3, 30)
-    consumer.close()
-    assert {name for name, _ in checkpoint.headers()} == {"streamsocial_copied"}
-    commands.ok(PROGRAM, "topics", "delete", "v2.user-actions", "-b", old.brokers)
-    commands.ok(PROGRAM, "topics", "create", "v2.user-actions", "--partitions", 7, "-b", old.brokers)
-    producer = confluent_kafka.Producer({"bootstrap.servers": old.brokers})
-    for record in (first, second):
-        producer.produce("v2.user-actions", record.value(), record.key(), 0, headers=record.headers())
-    assert producer.flush(30) == 0
+    copy_without_checkpoint(old)
 
     assert copied(old) == 0
     assert log_of(old, "v2.user-actions").count("probe") == 1
+
+
+def test_an_erased_copy_without_a_checkpoint_is_not_repeated(start_platform):
+    old = start_platform("old")
+    post(old, 7, "quincelane")
+    old.gateway.post({"type": "follow", "user_id": 7, "target_id": 8})
+    copy_without_checkpoint(old)
+    new = start_platform("new", prefix="v2.")
+    new.gateway.post({"type": "account_deleted", "user_id": 7})
+    erase(new)
+
+    assert copied(old) == 0
+
+
+def test_the_lost_tail_of_an_erased_partition_is_copied_again(start_platform):
+    old = start_platform("old")
+    deleted = post(old, 7, "quincelane")
+    assert copied(old) == 1
+    new = start_platform("new", prefix="v2.")
+    new.gateway.post({"type": "delete", "user_id": 7, "post_id": deleted})
+    erase(new)
+    post(old, 7, "olivetag")
+    # The checkpoint of a copy that is gone.
+    (lost,) = (record for record in records_of(old, "user-actions") if b"olivetag" in record.value())
+    checkpoint = {"streamsocial_copied": f"user-actions@{lost.partition()}@{lost.offset()}@{lost.timestamp()[1]}"}
+    produce(old.brokers, "v2.user-actions", json.dumps({"id": new_id(), "type": "probe"}), headers=checkpoint)
+
+    assert copied(old) == 1
+    log = log_of(new, "v2.user-actions")
+    assert (log.count("quincelane"), log.count("olivetag")) == (0, 1)
 
 
 @pytest.mark.parametrize("posts", [1, 30])
@@ -109,12 +169,12 @@ def test_a_recreated_source_is_refused(start_platform, posts):
 
 def create_topics(cluster, prefix):
     for name in ("user-actions", "content-interactions", "system-events"):
-        cluster.create_topic(prefix + name, partitions=1)
+        cluster.create_topic(prefix + name, partitions=1, replication_factor=1)
 
 
-def produce_post(cluster, topic):
-    event = {"id": new_id(), "type": "post", "user_id": 7, "text": "quincelane"}
-    commands.ok(PROGRAM, "produce", topic, "--raw", "-b", cluster.bootstrap, given=json.dumps(event) + "\n")
+def produce_post(cluster, topic, text="quincelane", **fields):
+    event = {"id": new_id(), "type": "post", "user_id": 7, "text": text}
+    produce(cluster.bootstrap, topic, json.dumps(event), **fields)
 
 
 def command(cluster, old, new):
@@ -139,6 +199,67 @@ def test_a_source_that_is_recreated_during_the_copy_is_refused(cluster):
         finally:
             copy.kill()
     assert "was recreated or truncated" in commands.run(*command(cluster, "a.", "b."), "--once").error
+
+
+@pytest.mark.parametrize("posts", [0, 5])
+def test_a_source_that_is_truncated_during_the_copy_is_refused(start_cluster, tmp_path, posts):
+    cluster = start_cluster(brokers=1)
+    create_topics(cluster, "a.")
+    produce_post(cluster, "a.user-actions")
+    commands.ok(*command(cluster, "a.", "b."), "--once")
+    log = cluster.log_directory(1)
+    cluster.down()
+    shutil.copytree(log, tmp_path / "backup")
+    cluster.up()
+    for _ in range(2):
+        produce_post(cluster, "a.user-actions")
+    with subprocess.Popen(command(cluster, "a.", "b."), stderr=subprocess.PIPE, text=True) as copy:
+        try:
+            assert "are copied" in copy.stderr.readline()
+            copy.send_signal(signal.SIGSTOP)
+            cluster.down()
+            shutil.rmtree(log)
+            shutil.copytree(tmp_path / "backup", log)
+            cluster.up()
+            for _ in range(posts):
+                produce_post(cluster, "a.user-actions")
+            copy.send_signal(signal.SIGCONT)
+            assert "a.user-actions-0 was truncated during the copy" in copy.communicate(timeout=90)[1]
+        finally:
+            copy.kill()
+
+
+def test_expired_copies_are_not_repeated(cluster):
+    create_topics(cluster, "g.")
+    produce_post(cluster, "g.user-actions", timestamp=int((time.time() - 7200) * 1000))
+    commands.ok(*command(cluster, "g.", "h."), "--once")
+    alter = [PROGRAM, "topics", "alter", "h.user-actions", "-b", cluster.bootstrap]
+    commands.ok(*alter, "--config", "retention.ms=3600000")
+    # Removes the copy and its checkpoint, as retention would at its next check.
+    admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": cluster.bootstrap})
+    for deletion in admin.delete_records([confluent_kafka.TopicPartition("h.user-actions", 0, 2)]).values():
+        deletion.result(30)
+    produce_post(cluster, "g.user-actions", "olivetag")
+
+    commands.ok(*command(cluster, "g.", "h."), "--once")
+    log = commands.ok(PROGRAM, "consume", "h.user-actions", "-e", "-b", cluster.bootstrap).text
+    assert (log.count("quincelane"), log.count("olivetag")) == (0, 1)
+
+
+def test_a_record_near_the_size_limit_names_the_setting_that_lets_it_pass(cluster):
+    create_topics(cluster, "i.")
+    alter = [PROGRAM, "topics", "alter", "-b", cluster.bootstrap, "--config"]
+    commands.ok(*alter, "max.message.bytes=10080", "i.user-actions")
+    produce(cluster.bootstrap, "i.user-actions", random.Random(1).randbytes(10_000))
+
+    refusal = commands.run(*command(cluster, "i.", "j."), "--once").error
+    size = re.search(r"Raise max.message.bytes of j.user-actions to (\d+)", refusal)[1]
+    commands.ok(*alter, f"max.message.bytes={size}", "j.user-actions")
+    assert "this run: 1" in commands.ok(*command(cluster, "i.", "j."), "--once").text
+
+
+def test_a_missing_source_is_named(cluster):
+    assert "there is no topic k.user-actions to copy" in commands.run(*command(cluster, "k.", "l.")).error
 
 
 def test_copying_back_is_refused(cluster):
