@@ -34,8 +34,12 @@ struct CopyProgress {
   private var lastCopies: [Int: [Int32: Int64]] = [:]
   /// For each source partition, the event up to which everything was copied.
   private var checkpoints: [Int: Position] = [:]
-  /// The redacted records of the new topic that have no header, with the ids that are left.
-  private var redacted: [Slot: Set<EventID>] = [:]
+  /// For each source partition, a bitmap of the offsets that have a copy with a header, in words of 64.
+  private var copiedOffsets: [Int: [Int64: UInt64]] = [:]
+  /// The redacted records of the new topic that have no header.
+  private var redactedSlots: Set<Slot> = []
+  /// The ids that these have kept, by timestamp.
+  private var redactedIDs: [Int64: Set<EventID>] = [:]
   /// For each new partition that has lost its first records, the time before which its retention deletes a copy.
   var expiredBefore: [Int32: Int64] = [:]
 
@@ -48,8 +52,8 @@ struct CopyProgress {
   /// Takes the next record of a new partition. Throws if it was copied from another topic.
   mutating func note(_ record: StoredRecord, in partition: Int32) throws(BrokerError) {
     if record.headers.isEmpty, let value = record.value, Blank.isMarked(value) {
-      let slot = Slot(partition: partition, timestamp: record.timestamp)
-      redacted[slot, default: []].formUnion([Self.id(in: value)].compactMap(\.self))
+      redactedSlots.insert(Slot(partition: partition, timestamp: record.timestamp))
+      if let id = Self.id(in: value) { redactedIDs[record.timestamp, default: []].insert(id) }
     }
     for (name, value) in record.headers where Self.isOwn((name, value)) {
       let parts: [Substring] = String(decoding: value ?? [], as: UTF8.self).split(separator: "@")
@@ -59,6 +63,7 @@ struct CopyProgress {
       }
       if name == Self.sourceHeader {
         lastCopies[number, default: [:]][partition] = offset
+        copiedOffsets[number, default: [:]][offset / 64, default: 0] |= 1 << UInt64(offset & 63)
       } else if let timestamp = parts.last.flatMap({ Int64($0) }) {
         checkpoints[number] = Position(offset: offset, timestamp: timestamp)
       }
@@ -92,9 +97,15 @@ struct CopyProgress {
     if record.timestamp < expiredBefore[partition] ?? .min { return false }
     let value: [UInt8] = record.value ?? []
     let isCheckpointed: Bool = record.offset <= checkpoints[number]?.offset ?? -1
-    if isCheckpointed, isArchived, Blank.isMarked(value) { return false }
-    guard let ids = redacted[Slot(partition: partition, timestamp: record.timestamp)] else { return true }
-    return !isCheckpointed && Self.id(in: value).map(ids.contains) != true
+    if isArchived, Blank.isMarked(value), isCheckpointed || hasCopy(of: record.offset, in: number) { return false }
+    if let ids = redactedIDs[record.timestamp], let id = Self.id(in: value), ids.contains(id) { return false }
+    guard redactedSlots.contains(Slot(partition: partition, timestamp: record.timestamp)) else { return true }
+    // Another record may have the same millisecond. An invalid one is not worth the risk of restoring erased text.
+    return !isCheckpointed && Self.id(in: value) != nil
+  }
+
+  private func hasCopy(of offset: Int64, in number: Int) -> Bool {
+    (copiedOffsets[number]?[offset / 64] ?? 0) & 1 << UInt64(offset & 63) != 0
   }
 
   func headers(forCopyOf record: StoredRecord, in number: Int) -> [Header] {

@@ -64,19 +64,21 @@ public struct TopicCopy {
       prefix + topic.name, servers: servers, clientID: "streamsocial-repartition", codec: .lz4)
     sources = reader.topic.partitions.map { _ in Source(range: 0..<0) }
     progress = CopyProgress(from: topic.nameInCluster, to: prefix + topic.name)
-    progress = try await readProgress(in: prefix)
+    let settings = try await CopySettings.read(of: prefix + topic.name, servers: servers)
+    let sourceSettings = try await CopySettings.read(of: topic.nameInCluster, servers: servers)
+    try settings.checkFitness(for: sourceSettings)
+    progress = try await readProgress(in: prefix, expiredBefore: settings.expiryTime(now: WallClock.milliseconds))
     try await progress.checkSource(logs(of: original))
   }
 
-  private func readProgress(in prefix: String) async throws -> CopyProgress {
+  private func readProgress(in prefix: String, expiredBefore: Int64?) async throws -> CopyProgress {
     var progress = progress
     let archives = Histories(servers: servers, prefix: prefix)
     var target = try await TopicReader(prefix + topic.name, servers: servers, clientID: "streamsocial-repartition")
-    var shortened: [Int32] = []
     for (partition, var range) in try await logs(of: target.topic).enumerated() {
       // The new platform may have erased already.
       var offset = range.lowerBound == 0 ? 0 : try await archives.beginning(of: name(partition)).first
-      if offset > 0 { shortened.append(Int32(partition)) }
+      if offset > 0 { progress.expiredBefore[Int32(partition)] = expiredBefore }
       while offset < range.lowerBound {
         let piece = try await archives.read(name(partition), from: offset)
         for record in piece.records { try progress.note(record, in: Int32(partition)) }
@@ -100,19 +102,7 @@ public struct TopicCopy {
         try await Task.sleep(for: .milliseconds(200))
       }
     }
-    if !shortened.isEmpty, let time = try await retentionLimit(of: target.topic.name) {
-      for partition in shortened { progress.expiredBefore[partition] = time }
-    }
     return progress
-  }
-
-  /// The time before which the topic's records have expired. Nil if it keeps them forever.
-  private func retentionLimit(of name: String) async throws -> Int64? {
-    let settings = try await Admin.connect(to: servers).settings(ofTopic: name)
-    guard let retention = settings.first(where: { $0.name == "retention.ms" }).flatMap({ Int64($0.value) }) else {
-      return nil
-    }
-    return retention < 0 ? nil : WallClock.milliseconds - retention
   }
 
   /// Copies the records that the topic has now. `report` is called after each batch.
