@@ -124,12 +124,28 @@ def test_an_erased_copy_without_a_checkpoint_is_not_repeated(start_platform):
     old = start_platform("old")
     post(old, 7, "quincelane")
     old.gateway.post({"type": "follow", "user_id": 7, "target_id": 8})
+    invalid = {"type": "post", "user_id": 7, "txt": "olivetag"}
+    produce(old.brokers, "user-actions", json.dumps(invalid), key="7", partition=1)
     copy_without_checkpoint(old)
     new = start_platform("new", prefix="v2.")
     new.gateway.post({"type": "account_deleted", "user_id": 7})
     erase(new)
 
     assert copied(old) == 0
+
+
+def test_an_original_that_is_erased_after_a_copy_without_a_checkpoint_is_not_repeated(start_platform):
+    old = start_platform("old")
+    for user in range(3, 7):
+        old.gateway.post({"type": "follow", "user_id": user, "target_id": 8})
+        old.gateway.post({"type": "mute", "user_id": user, "target_id": 9})
+    copy_without_checkpoint(old)
+    old.up()
+    for user in range(3, 7):
+        old.gateway.post({"type": "account_deleted", "user_id": user})
+    erase(old)
+
+    assert copied(old) == 4
 
 
 def test_the_lost_tail_of_an_erased_partition_is_copied_again(start_platform):
@@ -169,7 +185,7 @@ def test_a_recreated_source_is_refused(start_platform, posts):
 
 def create_topics(cluster, prefix):
     for name in ("user-actions", "content-interactions", "system-events"):
-        cluster.create_topic(prefix + name, partitions=1, replication_factor=1)
+        cluster.create_topic(prefix + name, partitions=1, replication_factor=1, configs=[("retention.ms", "-1")])
 
 
 def produce_post(cluster, topic, text="quincelane", **fields):
@@ -232,9 +248,11 @@ def test_a_source_that_is_truncated_during_the_copy_is_refused(start_cluster, tm
 def test_expired_copies_are_not_repeated(cluster):
     create_topics(cluster, "g.")
     produce_post(cluster, "g.user-actions", timestamp=int((time.time() - 7200) * 1000))
-    commands.ok(*command(cluster, "g.", "h."), "--once")
-    alter = [PROGRAM, "topics", "alter", "h.user-actions", "-b", cluster.bootstrap]
+    alter = [PROGRAM, "topics", "alter", "g.user-actions", "-b", cluster.bootstrap]
     commands.ok(*alter, "--config", "retention.ms=3600000")
+    # Keeps the source's segment from expiring.
+    produce(cluster.bootstrap, "g.user-actions", json.dumps({"id": new_id(), "type": "probe"}))
+    commands.ok(*command(cluster, "g.", "h."), "--once")
     # Removes the copy and its checkpoint, as retention would at its next check.
     admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": cluster.bootstrap})
     for deletion in admin.delete_records([confluent_kafka.TopicPartition("h.user-actions", 0, 2)]).values():
@@ -256,6 +274,27 @@ def test_a_record_near_the_size_limit_names_the_setting_that_lets_it_pass(cluste
     size = re.search(r"Raise max.message.bytes of j.user-actions to (\d+)", refusal)[1]
     commands.ok(*alter, f"max.message.bytes={size}", "j.user-actions")
     assert "this run: 1" in commands.ok(*command(cluster, "i.", "j."), "--once").text
+
+
+@pytest.mark.parametrize(
+    "name, wrong, right",
+    [
+        ("retention.ms", 604800000, -1),
+        ("retention.bytes", 1 << 20, -1),
+        ("cleanup.policy", "compact", "delete"),
+        ("message.timestamp.type", "LogAppendTime", "CreateTime"),
+    ],
+)
+def test_an_existing_target_that_would_not_keep_the_copies_is_refused(cluster, name, wrong, right):
+    old, new = f"old.{wrong}.", f"new.{wrong}."
+    create_topics(cluster, old)
+    cluster.create_topic(new + "user-actions", partitions=1, configs={"retention.ms": "-1", name: str(wrong)})
+    produce_post(cluster, old + "user-actions")
+
+    assert f"Set {name}={right} on it" in commands.run(*command(cluster, old, new), "--once").error
+    alter = [PROGRAM, "topics", "alter", new + "user-actions", "-b", cluster.bootstrap]
+    commands.ok(*alter, "--config", f"{name}={right}")
+    assert "this run: 1" in commands.ok(*command(cluster, old, new), "--once").text
 
 
 def test_a_missing_source_is_named(cluster):
