@@ -5,30 +5,48 @@ import Primitives
 
 /// The real disk of a machine.
 ///
-/// It has no state, so all threads may share one.
+/// It never changes, so all threads may share one.
 public final class PosixFileSystem: FileSystem, Sendable {
   private let survivesPowerLoss: Bool
+  private let pinned: PinnedDirectory?
 
   /// - Parameter survivesPowerLoss: if false, syncs do nothing. For files that need not survive a power failure.
-  public init(survivesPowerLoss: Bool = true) { self.survivesPowerLoss = survivesPowerLoss }
+  public init(survivesPowerLoss: Bool = true) {
+    self.survivesPowerLoss = survivesPowerLoss
+    pinned = nil
+  }
+
+  /// On Linux, paths in this directory keep leading to its files, even if it is moved or replaced.
+  package init(pinning directory: String) {
+    survivesPowerLoss = true
+    pinned = PinnedDirectory(directory)
+  }
+
+  private func resolve(_ path: String) -> String { pinned?.resolve(path) ?? path }
+
+  private func openDescriptor(_ path: String, _ flags: Int32) throws(FileError) -> Int32 {
+    do throws(FileError) { return try PosixCall.open(resolve(path), flags) } catch {
+      throw PosixCall.error("open", path, error.code)
+    }
+  }
 
   public var isShortOfFiles: Bool { SpareDescriptors.areInUse }
 
   public func open(_ path: String, create: Bool) throws(FileError) -> any StoredFile {
     let start = create ? PendingDiskCalls.begin() : nil
     defer { start.map(PendingDiskCalls.end) }
-    let descriptor = try PosixCall.open(path, O_RDWR | O_CLOEXEC | (create ? O_CREAT : 0))
+    let descriptor = try openDescriptor(path, O_RDWR | O_CLOEXEC | (create ? O_CREAT : 0))
     return PosixFile(descriptor: descriptor, path: path, syncs: survivesPowerLoss)
   }
 
   public func openToRead(_ path: String) throws(FileError) -> any StoredFile {
     // Without O_NONBLOCK, a pipe in the place of the file would block this thread.
-    let descriptor = try PosixCall.open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
+    let descriptor = try openDescriptor(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
     return PosixFile(descriptor: descriptor, path: path, syncs: survivesPowerLoss)
   }
 
   public func list(_ directory: String) throws(FileError) -> [String] {
-    let descriptor = try PosixCall.open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+    let descriptor = try openDescriptor(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     guard let stream = fdopendir(descriptor) else {
       defer { SpareDescriptors.take(descriptor) }
       throw PosixCall.error("opendir", directory)
@@ -50,26 +68,26 @@ public final class PosixFileSystem: FileSystem, Sendable {
     return names.sorted()
   }
 
-  public func exists(_ path: String) -> Bool { access(path, F_OK) == 0 }
+  public func exists(_ path: String) -> Bool { access(resolve(path), F_OK) == 0 }
 
   public func isFile(_ path: String) -> Bool {
     var status = stat()
-    return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFREG
+    return stat(resolve(path), &status) == 0 && status.st_mode & S_IFMT == S_IFREG
   }
 
   public func serial(of path: String) -> UInt64? {
     var status = stat()
-    return stat(path, &status) == 0 ? UInt64(status.st_ino) : nil
+    return stat(resolve(path), &status) == 0 ? UInt64(status.st_ino) : nil
   }
 
   public func birth(of path: String) -> Int64? {
-    let time = file_birth(path)
+    let time = file_birth(resolve(path))
     return time == 0 ? nil : time
   }
 
   public func lastWrite(to path: String) -> Int64? {
     var status = stat()
-    guard stat(path, &status) == 0 else { return nil }
+    guard stat(resolve(path), &status) == 0 else { return nil }
     #if canImport(Glibc)
       let time = status.st_mtim
     #else
@@ -79,7 +97,7 @@ public final class PosixFileSystem: FileSystem, Sendable {
   }
 
   public func makeDirectory(_ path: String) throws(FileError) {
-    if mkdir(path, 0o755) == 0 { return }
+    if mkdir(resolve(path), 0o755) == 0 { return }
     let failure = PosixCall.error("mkdir", path)
     guard failure.kind == .exists, isDirectory(path) else { throw failure }
   }
@@ -89,7 +107,7 @@ public final class PosixFileSystem: FileSystem, Sendable {
     var made = path.hasPrefix("/") ? "/" : ""
     for part in path.split(separator: "/") {
       made += part + "/"
-      if mkdir(made, 0o755) == 0 {
+      if mkdir(resolve(made), 0o755) == 0 {
         try syncName(of: String(made.dropLast()))
       } else if errno != EEXIST {
         throw PosixCall.error("mkdir", made)
@@ -129,6 +147,7 @@ public final class PosixFileSystem: FileSystem, Sendable {
 
   /// Renames a folder, or a link that leads nowhere, to `NAME.1.not-a-file`. Returns false if neither is there.
   public func clearPlace(of file: String) -> Bool {
+    let file = resolve(file)
     var status = stat()
     let isBrokenLink = lstat(file, &status) == 0 && !exists(file) && status.st_mode & S_IFMT == S_IFLNK
     // The slash protects anything that is not a folder, such as the lock of another process.
@@ -137,31 +156,31 @@ public final class PosixFileSystem: FileSystem, Sendable {
   }
 
   public func removeDirectory(_ path: String) throws(FileError) {
-    guard rmdir(path) == 0 else { throw PosixCall.error("rmdir", path) }
+    guard rmdir(resolve(path)) == 0 else { throw PosixCall.error("rmdir", path) }
   }
 
   public func rename(_ from: String, to: String) throws(FileError) {
-    guard Libc.rename(from, to) == 0 else { throw PosixCall.error("rename", from) }
+    guard Libc.rename(resolve(from), resolve(to)) == 0 else { throw PosixCall.error("rename", from) }
   }
 
   public func unlink(_ path: String) throws(FileError) {
-    guard Libc.unlink(path) == 0 else { throw PosixCall.error("unlink", path) }
+    guard Libc.unlink(resolve(path)) == 0 else { throw PosixCall.error("unlink", path) }
   }
 
   public func syncDirectory(_ path: String) throws(FileError) {
     guard survivesPowerLoss else { return }
-    let descriptor = try PosixCall.open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+    let descriptor = try openDescriptor(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     defer { SpareDescriptors.take(descriptor) }
     let start = PendingDiskCalls.begin()
     defer { PendingDiskCalls.end(start) }
     guard fsync(descriptor) == 0 else { throw PosixCall.error("fsync", path) }
   }
 
-  public func writeBackFileSystem(of path: String) { if survivesPowerLoss { sync_file_system(path) } }
+  public func writeBackFileSystem(of path: String) { if survivesPowerLoss { sync_file_system(resolve(path)) } }
 
   public func startWriting(_ range: Range<Int>, of path: String) {
     // Without free descriptors, this must not take one that a log needs.
-    guard survivesPowerLoss, !isShortOfFiles, let descriptor = try? PosixCall.open(path, O_RDONLY | O_CLOEXEC) else {
+    guard survivesPowerLoss, !isShortOfFiles, let descriptor = try? openDescriptor(path, O_RDONLY | O_CLOEXEC) else {
       return
     }
     defer { SpareDescriptors.take(descriptor) }
@@ -169,16 +188,16 @@ public final class PosixFileSystem: FileSystem, Sendable {
   }
 
   public func load(_ range: Range<Int>, of path: String) -> Bool {
-    !isShortOfFiles && load_into_cache(path, Int64(range.lowerBound), Int64(range.count))
+    !isShortOfFiles && load_into_cache(resolve(path), Int64(range.lowerBound), Int64(range.count))
   }
 
   public func unload(_ range: Range<Int>, of path: String) {
-    if !isShortOfFiles { drop_from_cache(path, Int64(range.lowerBound), Int64(range.count)) }
+    if !isShortOfFiles { drop_from_cache(resolve(path), Int64(range.lowerBound), Int64(range.count)) }
   }
 
   public func space(at path: String) -> DiskSpace? {
     var status = statvfs()
-    guard statvfs(path, &status) == 0 else { return nil }
+    guard statvfs(resolve(path), &status) == 0 else { return nil }
     let block = Int64(clamping: status.f_frsize)
     return DiskSpace(
       totalBytes: Int64(clamping: status.f_blocks).multiplied(clamping: block),
@@ -187,7 +206,7 @@ public final class PosixFileSystem: FileSystem, Sendable {
 
   public func isDirectory(_ path: String) -> Bool {
     var status = stat()
-    return stat(path, &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
+    return stat(resolve(path), &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
   }
 }
 

@@ -7,7 +7,7 @@ import Testing
 /// Rules for the disks of every machine.
 @Suite struct FileRules {
   enum Disk: CaseIterable {
-    case real, simulated
+    case real, pinnedAndMoved, simulated
 
     /// Runs `body` with an empty folder.
     func with(_ body: (any FileSystem, String) throws -> Void) throws {
@@ -18,6 +18,16 @@ import Testing
         try files.makeDirectory(folder)
         defer { try? FileManager.default.removeItem(atPath: folder) }
         try body(files, folder)
+      case .pinnedAndMoved:
+        try Disk.real.with { plain, parent in
+          let folder = "\(parent)/data"
+          try plain.makeDirectory(folder)
+          let files = PosixFileSystem(pinning: folder)
+          #if os(Linux)
+            try plain.rename(folder, to: "\(folder)-moved")
+          #endif
+          try body(files, folder)
+        }
       case .simulated:
         let files = SimulatedHost("a", in: SimulatedWorld(seed: 1)).start().files
         try files.makeDirectory("/data")

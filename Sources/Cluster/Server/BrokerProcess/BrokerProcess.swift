@@ -27,12 +27,13 @@ public final class BrokerProcess {
     dataLoop = try EventLoop()
     try Self.makeDirectories(configuration.logDirectory)
     lock = try LockedDirectory(configuration.logDirectory)
+    let files = PosixFileSystem(pinning: configuration.logDirectory)
     let metrics = try configuration.metricsListener.map { address in
       try MetricsServer(configuration, host: address.host, port: address.port)
     }
     metrics?.run()
     var machine = Machine(
-      control: controlLoop, data: dataLoop, files: PosixFileSystem(), random: .ofThisProcess(),
+      control: controlLoop, data: dataLoop, files: files, random: .ofThisProcess(),
       secrets: SystemRandomNumberGenerator(), boot: MachineBoot.identity, log: StandardError.write
     ) { end in
       switch end {

@@ -2,8 +2,8 @@ import Libc
 
 /// An open data directory, which notices when its path leads somewhere else.
 ///
-/// Brokers and consumers open their files by path. After the directory is moved, they would write into whatever has
-/// taken its place.
+/// Consumers and restarted brokers open their files by path. After the directory is moved, they would write into
+/// whatever has taken its place.
 final class DirectoryHandle: Sendable {
   private let path: String
   /// While it is open, no other directory can get the same inode number.
