@@ -2,6 +2,8 @@
 
 import asyncio
 import itertools
+import pathlib
+import subprocess
 import threading
 
 import aiokafka
@@ -130,10 +132,10 @@ def test_every_broker_knows_a_change_when_it_is_answered(cluster):
 def test_kafkas_tools_write_describe_and_abort_transactions(cluster, topic, kafka_tools):
     """The Java client uses the flow of KIP-890."""
     server = ("--bootstrap-server", cluster.bootstrap)
-    load = ("--topic", topic, "--num-records", 500, "--record-size", 10, "--throughput", -1)
-    kafka_tools.run(
-        "kafka-producer-perf-test", *server, *load, "--transactional-id", "java", "--transaction-duration-ms", 1
-    )
+    program = pathlib.Path(__file__).with_name("CommitTransactions.java")
+    java = ["java", "-cp", kafka_tools.home / "libs" / "*", program, cluster.bootstrap, topic, "java"]
+    ended = subprocess.run(java, capture_output=True, text=True, timeout=180)
+    assert ended.returncode == 0, ended.stderr
     ManualProducer(cluster, "java", topic).await_state("CompleteCommit")
     assert len(read_committed(cluster.bootstrap, topic)) == 500
     with cluster.connect(cluster.leader(topic)) as connection:
