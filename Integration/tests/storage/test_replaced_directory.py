@@ -1,7 +1,10 @@
-"""A log directory is moved while its broker runs, and a backup takes its place."""
+"""A directory is moved while it is in use, and a backup takes its place."""
 
+import os
 import shutil
+import signal
 import sys
+import time
 
 import pytest
 
@@ -72,3 +75,53 @@ def test_the_broker_keeps_its_directory_and_leaves_the_backup_alone(tmp_path, su
         assert (read("posts"), read("likes")) == (["old", "new"], ["first"])
     finally:
         nodes.kill()
+
+
+def test_the_supervisor_stops_a_broker_whose_directory_is_replaced(start_cluster):
+    cluster = start_cluster(brokers=1, restart="always")
+    local = ("--data-dir", cluster.directory)
+    place = cluster.log_directory(1)
+    cluster.create_topic("posts", 1, 1)
+    ok(PROGRAM, "produce", "posts", *local, given="old")
+    cluster.down()
+    backup = shutil.copytree(place, place.with_name("backup"))
+    cluster.up()
+
+    moved = place.rename(place.with_name("moved"))
+    until(lambda: cluster.process_id(1) is None, 60, "the broker is stopped")
+    assert f"{place} was moved to {moved}" in (cluster.directory / "supervisor.log").read_text()
+    # Longer than the pause before a restart.
+    time.sleep(2)
+    assert not place.exists() and "broker 1: " not in (cluster.directory / "supervisor.log").read_text()
+
+    backup.rename(place)
+    cluster.start(1)
+    ok(PROGRAM, "produce", "posts", *local, given="new")
+    assert ok(PROGRAM, "consume", "posts", "-e", "--values", *local).text.split() == ["old", "new"]
+
+
+def test_a_broker_whose_directory_is_deleted_restarts_and_catches_up(start_cluster):
+    cluster = start_cluster(restart="always")
+    cluster.create_topic("posts", 1, 3)
+    before = cluster.process_id(2)
+    # Otherwise it could create a file in the middle of the deletion.
+    os.kill(before, signal.SIGSTOP)
+    shutil.rmtree(cluster.log_directory(2))
+    until(lambda: cluster.process_id(2) not in (None, before), 60, "the broker has restarted")
+    until((cluster.log_directory(2) / "posts-0").exists, 60, "the broker has its replica again")
+    cluster.wait_until_healthy()
+
+
+def test_the_supervisor_stops_a_consumer_and_then_the_platform_when_their_directories_are_moved(start_cluster):
+    cluster = start_cluster(brokers=1, platform=True, restart="always")
+    platform, log = cluster.directory / "platform", cluster.directory / "supervisor.log"
+    until(lambda: list(platform.glob("timeline/*.db")), 60, "the consumer has its files")
+    ok(PROGRAM, "kill", "timeline", "--data-dir", cluster.directory)
+    until(lambda: "timeline restarted" in log.read_text(), 60, "the consumer has started on these files")
+
+    (platform / "timeline").rename(platform / "moved")
+    until(lambda: "and then start timeline" in log.read_text(), 60, "the consumer is stopped")
+
+    platform.rename(cluster.directory / "moved")
+    until(lambda: not cluster.family.process_ids(), 60, "all processes have ended")
+    assert f"{platform} was moved" in log.read_text()

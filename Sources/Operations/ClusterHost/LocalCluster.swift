@@ -11,7 +11,7 @@ public final class LocalCluster: LocalService {
   public var options: ClusterOptions { layout.withLock { $0 } }
   public var brokerIDs: [Int32] { options.brokerIDs }
   public var directory: SupervisorDirectory { SupervisorDirectory(options.dataDirectory) }
-  public var directoryError: ClusterError? { state.withLock { $0.care.directory }?.error }
+  public var directoryError: ClusterError? { state.withLock { $0.care }.directoryError }
   public var bootstrapServers: String { options.servers }
 
   let launcher: any BrokerLauncher
@@ -74,7 +74,7 @@ public final class LocalCluster: LocalService {
     try directory.checkOwner(options)
     try checkPorts()
     let handle = try DirectoryHandle(options.dataDirectory)
-    state.withLock { $0.care.directory = handle }
+    state.withLock { $0.care.directories = [handle] }
     let firstStart = FirstStart(of: options)
     try firstStart.begin()
     try firstStart.requireData()

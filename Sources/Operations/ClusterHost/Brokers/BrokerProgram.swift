@@ -13,6 +13,7 @@ struct BrokerProgram: ManagedProgram {
 
   var name: String { "broker \(id)" }
   var logFile: String { "\(options.directory(of: id))/broker.log" }
+  var ownDirectory: String? { "\(options.directory(of: id))/data" }
   var startLimit: Duration { launcher.startLimit }
   var stopLimit: Duration { launcher.stopLimit }
 

@@ -62,7 +62,7 @@ public final class LocalPlatform: LocalService {
 
   public let options: PlatformOptions
   public var directory: SupervisorDirectory { options.directory }
-  public var directoryError: ClusterError? { state.withLock { $0.care.directory }?.error }
+  public var directoryError: ClusterError? { state.withLock { $0.care }.directoryError }
   public var url: String? { options.url }
 
   private let gatewayIsReady: @Sendable (_ url: String) async -> Bool
@@ -99,8 +99,11 @@ public final class LocalPlatform: LocalService {
 
   public func start() async throws(ClusterError) {
     let lock = try directory.lock()
-    let handle = try DirectoryHandle(options.dataDirectory)
-    state.withLock { $0.care.directory = handle }
+    let handles = [
+      try DirectoryHandle(options.dataDirectory),
+      try DirectoryHandle(directory.path, advice: "Finish the restore or move it back, and then start them again"),
+    ]
+    state.withLock { $0.care.directories = handles }
     try LocalFiles.sync(directory: directory.path, depth: 3)
     if let obstacle = Self.obstacle(gatewayPort: options.gatewayPort) { throw obstacle }
     let servers = { @Sendable [weak self, options] in self?.servers ?? options.bootstrapServers }

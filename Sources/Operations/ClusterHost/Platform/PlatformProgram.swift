@@ -12,6 +12,7 @@ struct PlatformProgram: ManagedProgram {
   var isReady: (@Sendable () async -> Bool)?
 
   var logFile: String { "\(options.directory.path)/\(name).log" }
+  var ownDirectory: String? { "\(options.directory.path)/\(name)" }
   let startLimit = Duration.seconds(30)
   let stopLimit = Duration.seconds(10)
 

@@ -11,8 +11,10 @@ public enum ProcessCommand: String, Sendable, CaseIterable {
 struct ProcessCare: Sendable {
   var restarts = false
   var say: @Sendable (String) -> Void = { _ in }
-  /// The data directory. No process starts or shuts down cleanly once it is gone.
-  var directory: DirectoryHandle?
+  /// The service's directories, outermost first. No process starts or shuts down cleanly once one is gone.
+  var directories: [DirectoryHandle] = []
+
+  var directoryError: ClusterError? { directories.lazy.compactMap(\.error).first }
 }
 
 /// Keeps a program running on this machine. It can be killed, paused and shut down cleanly, and is restarted if it
@@ -30,6 +32,10 @@ final class ManagedProcess: Sendable {
     var process: ChildProcess?
     /// Kills the program when we end, if it does not notice this itself.
     var watcher: ChildProcess?
+    /// Open only while the process runs, so that its disk can be unmounted afterwards.
+    var directory: DirectoryHandle?
+    /// A restart could find a backup that is only partly copied, so the user has to ask for it.
+    var wasDirectoryMoved = false
     var started = ContinuousClock.now
     /// True from the decision to start the program until its process exists.
     var isStarting = false
@@ -120,17 +126,21 @@ final class ManagedProcess: Sendable {
     }
     guard isFree else { throw ClusterError(.notPossible, "\(program.name) is already running") }
     defer { state.withLock { $0.isStarting = false } }
-    if let error = care.directory?.error { throw error }
+    if let error = care.directoryError { throw error }
     try await program.prepare()
     let command = try program.command()
+    let directory = openOwnDirectory()
     // Under the lock, so that neither `end` nor the exit handler runs before `state.process` is set.
     try state.withLock { state throws(ClusterError) in
       guard !state.isEnding else { throw ClusterError(.notPossible, "interrupted") }
       let process = try ChildProcess(command) { [weak self] exit in self?.hasEnded(exit) }
       state.process = process
+      state.directory = directory
+      state.wasDirectoryMoved = false
       state.started = .now
       state.isPaused = false
       state.watcher = command.hasInputPipe ? nil : try ParentDeath.watch(process)
+      Task { await WorkerThread.run { self.killIfDirectoryIsGone(process) } }
     }
   }
 
@@ -153,6 +163,34 @@ final class ManagedProcess: Sendable {
     }
   }
 
+  // MARK: - The program's own directory
+
+  private func openOwnDirectory() -> DirectoryHandle? {
+    let advice = "Finish the restore or move it back, and then start \(program.name)"
+    return program.ownDirectory.flatMap { try? DirectoryHandle($0, advice: advice) }
+  }
+
+  /// Blocks this thread while the process runs. A hung disk may block it for longer.
+  private func killIfDirectoryIsGone(_ process: ChildProcess) {
+    while process.exit == nil {
+      usleep(100_000)
+      guard let directory = state.withLock({ $0.directory }) ?? openOwnDirectory() else { continue }
+      let error = directory.error
+      let isMoved = error != nil && !directory.isDeleted
+      let isRunning = state.withLock { state in
+        guard process.exit == nil else { return false }
+        state.directory = directory
+        state.wasDirectoryMoved = isMoved
+        return true
+      }
+      guard isRunning, let error else { continue }
+      process.send(SIGKILL)
+      // Otherwise the supervisor reports it, once for all processes.
+      if care.directoryError == nil { care.say("\(error)") }
+      return
+    }
+  }
+
   // MARK: - End
 
   private func hasEnded(_ exit: ChildProcess.Exit) {
@@ -165,7 +203,8 @@ final class ManagedProcess: Sendable {
       state.isPaused = false
       state.watcher?.send(SIGKILL)
       state.watcher = nil
-      guard !state.isEnding, care.restarts else { return (!state.isEnding, nil) }
+      state.directory = nil
+      guard !state.isEnding, !state.wasDirectoryMoved, care.restarts else { return (!state.isEnding, nil) }
       return (true, state.pause.next(after: state.started.duration(to: .now)))
     }
     if isWanted { care.say("\(program.name) ended: \(exit)") }
@@ -215,7 +254,7 @@ final class ManagedProcess: Sendable {
       return state.process
     }
     // A clean shutdown would write its checkpoints into the directory that has the old path now.
-    if care.directory?.error != nil { process?.send(SIGKILL) }
+    if care.directoryError != nil { process?.send(SIGKILL) }
     process?.send(SIGCONT)
     process?.send(SIGTERM)
     return process

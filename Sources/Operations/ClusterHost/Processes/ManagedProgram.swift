@@ -4,6 +4,8 @@ protocol ManagedProgram: Sendable {
   var name: String { get }
   /// The file for its output.
   var logFile: String { get }
+  /// The directory that only this program writes to. It may not exist yet.
+  var ownDirectory: String? { get }
   /// How long it may take to start.
   var startLimit: Duration { get }
   /// How long it may take for a clean shutdown.
@@ -18,5 +20,6 @@ protocol ManagedProgram: Sendable {
 }
 
 extension ManagedProgram {
+  var ownDirectory: String? { nil }
   var isFinished: Bool { false }
 }

@@ -1,18 +1,21 @@
 import Libc
 
-/// An open data directory, which notices when its path leads somewhere else.
+/// An open directory, which notices when its path leads somewhere else.
 ///
-/// Consumers and restarted brokers open their files by path. After the directory is moved, they would write into
-/// whatever has taken its place.
+/// After a move, consumers would write into whatever has taken its place. A running broker would acknowledge records
+/// that its next start does not find.
 final class DirectoryHandle: Sendable {
   private let path: String
+  /// What the user should do after a move.
+  private let advice: String
   /// While it is open, no other directory can get the same inode number.
   private let descriptor: Int32
 
-  init(_ path: String) throws(ClusterError) {
+  init(_ path: String, advice: String = "Start them again with the new --data-dir") throws(ClusterError) {
     let descriptor = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
     guard descriptor >= 0 else { throw .system("cannot open \(path)") }
     self.path = path
+    self.advice = advice
     self.descriptor = descriptor
   }
 
@@ -25,9 +28,12 @@ final class DirectoryHandle: Sendable {
       return ClusterError(.environment, "\(path) was moved or deleted while in use, so its processes were stopped")
     }
     return ClusterError(
-      .environment,
-      "\(path) was moved to \(new) while in use, so its processes were stopped. Start them again with the new "
-        + "--data-dir")
+      .environment, "\(path) was moved to \(new) while in use, so its processes were stopped. \(advice)")
+  }
+
+  var isDeleted: Bool {
+    var opened = stat()
+    return fstat(descriptor, &opened) == 0 && opened.st_nlink == 0
   }
 
   private var isGone: Bool {

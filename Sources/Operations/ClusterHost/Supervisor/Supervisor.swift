@@ -68,7 +68,8 @@ public final class Supervisor: Sendable {
 
   private func stopIfDirectoryIsGone() async -> ClusterError? {
     while (try? await Task.sleep(for: .milliseconds(100))) != nil {
-      guard let error = steps.first?.service.directoryError else { continue }
+      let services = steps.prefix(1).map(\.service) + state.withLock { $0.servers.dropFirst().map(\.service) }
+      guard let error = services.lazy.compactMap(\.directoryError).first else { continue }
       requestStop.yield()
       return error
     }
