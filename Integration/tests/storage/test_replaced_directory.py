@@ -89,10 +89,14 @@ def test_the_supervisor_stops_a_broker_whose_directory_is_replaced(start_cluster
 
     moved = place.rename(place.with_name("moved"))
     until(lambda: cluster.process_id(1) is None, 60, "the broker is stopped")
-    assert f"{place} was moved to {moved}" in (cluster.directory / "supervisor.log").read_text()
+    log = place.with_name("broker.log")
+    until(lambda: f"{place} was moved to {moved}" in log.read_text(), 60, "the broker's log has the reason")
     # Longer than the pause before a restart.
     time.sleep(2)
     assert not place.exists() and "broker 1: " not in (cluster.directory / "supervisor.log").read_text()
+    assert "is still missing" in cluster.command("start", 1, *local, expected=(1,)).stderr
+    assert " status " in cluster.command("topics", "list", *local, expected=(1,)).stderr
+    assert " down " in cluster.command("status", *local, expected=(10,)).stdout
 
     backup.rename(place)
     cluster.start(1)
@@ -120,7 +124,7 @@ def test_the_supervisor_stops_a_consumer_and_then_the_platform_when_their_direct
     until(lambda: "timeline restarted" in log.read_text(), 60, "the consumer has started on these files")
 
     (platform / "timeline").rename(platform / "moved")
-    until(lambda: "and then start timeline" in log.read_text(), 60, "the consumer is stopped")
+    until(lambda: "before you start timeline again" in log.read_text(), 60, "the consumer is stopped")
 
     platform.rename(cluster.directory / "moved")
     until(lambda: not cluster.family.process_ids(), 60, "all processes have ended")

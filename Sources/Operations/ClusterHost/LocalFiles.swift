@@ -60,6 +60,14 @@ package enum LocalFiles {
     }
   }
 
+  /// Adds text to the end of a log file. Failures are ignored.
+  static func appendIfPresent(_ text: String, to path: String) {
+    let descriptor = open(path, O_WRONLY | O_APPEND | O_CLOEXEC)
+    guard descriptor >= 0 else { return }
+    defer { close(descriptor) }
+    _ = Libc.write(descriptor, text, text.utf8.count)
+  }
+
   /// Removes a file, so that a power cut does not bring it back. Does nothing if there is none.
   static func remove(_ path: String) throws(ClusterError) {
     guard disk.exists(path) else { return }

@@ -130,6 +130,9 @@ enum SharedOptions {
       guard case .directory(let path) = place else {
         return ClusterError(.environment, "\(sentence) To start a cluster of your own: \(Shell.command("up"))")
       }
+      if SupervisorDirectory(path).isInUse {
+        return ClusterError(.environment, "\(sentence) To see which brokers run: \(place.command("status"))")
+      }
       let isThere = (try? ClusterDirectory(path).description()) != nil
       return ClusterError(
         .environment,

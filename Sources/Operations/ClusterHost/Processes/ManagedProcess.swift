@@ -127,6 +127,7 @@ final class ManagedProcess: Sendable {
     guard isFree else { throw ClusterError(.notPossible, "\(program.name) is already running") }
     defer { state.withLock { $0.isStarting = false } }
     if let error = care.directoryError { throw error }
+    try requireMovedDirectory()
     try await program.prepare()
     let command = try program.command()
     let directory = openOwnDirectory()
@@ -166,8 +167,18 @@ final class ManagedProcess: Sendable {
   // MARK: - The program's own directory
 
   private func openOwnDirectory() -> DirectoryHandle? {
-    let advice = "Finish the restore or move it back, and then start \(program.name)"
+    let advice = "Put it or a backup at the old path before you start \(program.name) again"
     return program.ownDirectory.flatMap { try? DirectoryHandle($0, advice: advice) }
+  }
+
+  private func requireMovedDirectory() throws(ClusterError) {
+    guard state.withLock({ $0.wasDirectoryMoved }), let path = program.ownDirectory, !LocalFiles.exists(path) else {
+      return
+    }
+    throw ClusterError(
+      .notPossible,
+      "\(path) was moved while \(program.name) ran, and is still missing. Put it or a backup there. "
+        + "To start without its data, create an empty directory there")
   }
 
   /// Blocks this thread while the process runs. A hung disk may block it for longer.
@@ -185,9 +196,11 @@ final class ManagedProcess: Sendable {
       }
       guard isRunning, let error else { continue }
       process.send(SIGKILL)
-      // Otherwise the supervisor reports it, once for all processes.
-      if care.directoryError == nil { care.say("\(error)") }
-      return
+      // The supervisor reports that one, once for all processes.
+      guard care.directoryError == nil else { return }
+      // `status` refers users to the program's log.
+      LocalFiles.appendIfPresent("ERROR \(error)\n", to: program.logFile)
+      return care.say("\(error)")
     }
   }
 

@@ -171,7 +171,13 @@ enum Status {
 
   /// The commands that bring back missing brokers. Nil if none is missing.
   private static func next(_ status: StatusReport, _ place: ClusterPlace) -> (when: String, command: String)? {
-    if status.brokers.allSatisfy({ $0.processID == nil }) { return ("Next", place.command("up")) }
+    if status.brokers.allSatisfy({ $0.processID == nil }) {
+      guard case .directory(let path) = place, SupervisorDirectory(path).isInUse else {
+        return ("Next", place.command("up"))
+      }
+      guard status.brokers.allSatisfy({ $0.state == "stopped" }) else { return nil }
+      return ("Next, unless `up` restarts them", "\(place.command("down"))\n  \(place.command("up"))")
+    }
     let paused = status.brokers.filter { $0.state == "paused" }
     if !paused.isEmpty { return ("Next", paused.map { place.command("resume \($0.broker)") }.joined(separator: "\n  ")) }
     guard let stopped = status.brokers.first(where: { $0.processID == nil && $0.state == "stopped" }) else { return nil }
