@@ -94,14 +94,24 @@ def test_the_supervisor_stops_a_broker_whose_directory_is_replaced(start_cluster
     # Longer than the pause before a restart.
     time.sleep(2)
     assert not place.exists() and "broker 1: " not in (cluster.directory / "supervisor.log").read_text()
-    assert "is still missing" in cluster.command("start", 1, *local, expected=(1,)).stderr
+    refusal = cluster.command("start", 1, *local, expected=(1,)).stderr
+    assert "is still missing" in refusal and "restore all nodes together" in refusal
     assert " status " in cluster.command("topics", "list", *local, expected=(1,)).stderr
-    assert " down " in cluster.command("status", *local, expected=(10,)).stdout
+    assert " start 1 " in cluster.command("status", *local, expected=(10,)).stdout
 
     backup.rename(place)
     cluster.start(1)
     ok(PROGRAM, "produce", "posts", *local, given="new")
     assert ok(PROGRAM, "consume", "posts", "-e", "--values", *local).text.split() == ["old", "new"]
+
+
+def test_the_commands_that_status_suggests_start_brokers_that_were_all_stopped(start_cluster):
+    cluster = start_cluster()
+    for broker in cluster.founders:
+        cluster.kill(broker)
+    shown = cluster.command("status", "--data-dir", cluster.directory, expected=(10,)).stdout
+    ok("sh", "-ec", shown.partition("unless `up` restarts them:")[2])
+    cluster.wait_until_healthy()
 
 
 def test_a_broker_whose_directory_is_deleted_restarts_and_catches_up(start_cluster):

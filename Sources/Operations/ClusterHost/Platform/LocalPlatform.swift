@@ -101,7 +101,7 @@ public final class LocalPlatform: LocalService {
     let lock = try directory.lock()
     let handles = [
       try DirectoryHandle(options.dataDirectory),
-      try DirectoryHandle(directory.path, advice: "Put it or a backup at the old path before you start them again"),
+      try DirectoryHandle(directory.path, advice: "Move it back before you start them again: it holds the token key"),
     ]
     state.withLock { $0.care.directories = handles }
     try LocalFiles.sync(directory: directory.path, depth: 3)

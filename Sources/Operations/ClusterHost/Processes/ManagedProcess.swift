@@ -166,8 +166,11 @@ final class ManagedProcess: Sendable {
 
   // MARK: - The program's own directory
 
+  private static let restoreWarning =
+    "An older copy can lose acknowledged records: restore all nodes together (see docs/guides/backup.md)"
+
   private func openOwnDirectory() -> DirectoryHandle? {
-    let advice = "Put it or a backup at the old path before you start \(program.name) again"
+    let advice = "Move it back before you start \(program.name) again. \(Self.restoreWarning)"
     return program.ownDirectory.flatMap { try? DirectoryHandle($0, advice: advice) }
   }
 
@@ -177,8 +180,8 @@ final class ManagedProcess: Sendable {
     }
     throw ClusterError(
       .notPossible,
-      "\(path) was moved while \(program.name) ran, and is still missing. Put it or a backup there. "
-        + "To start without its data, create an empty directory there")
+      "\(path) was moved while \(program.name) ran, and is still missing. Move it back. "
+        + "If other brokers have its data, an empty directory is enough. \(Self.restoreWarning)")
   }
 
   /// Blocks this thread while the process runs. A hung disk may block it for longer.

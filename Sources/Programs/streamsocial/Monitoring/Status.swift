@@ -176,7 +176,8 @@ enum Status {
         return ("Next", place.command("up"))
       }
       guard status.brokers.allSatisfy({ $0.state == "stopped" }) else { return nil }
-      return ("Next, unless `up` restarts them", "\(place.command("down"))\n  \(place.command("up"))")
+      let starts = status.brokers.map { place.command("start \($0.broker)") }
+      return ("Next, unless `up` restarts them", starts.joined(separator: "\n  "))
     }
     let paused = status.brokers.filter { $0.state == "paused" }
     if !paused.isEmpty { return ("Next", paused.map { place.command("resume \($0.broker)") }.joined(separator: "\n  ")) }
