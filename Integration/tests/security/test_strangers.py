@@ -156,6 +156,29 @@ def test_a_voter_with_a_backup_elects_nobody(whole):
     expect_no_vote(whole, "newer", backup, "metadata was copied or restored")
 
 
+def test_two_voters_with_backups_take_the_records_of_the_third(whole, tmp_path):
+    """The copies are made right after the shutdown, so their creation times are close to those of the originals."""
+    create(whole, "kept", [1, 2, 3])
+    whole.command("down", "--data-dir", whole.directory)
+    for broker in (1, 2):
+        subprocess.run(["cp", "-a", whole.log_directory(broker), tmp_path / f"backup-{broker}"], check=True)
+    whole.up()
+    whole.wait_until_healthy()
+    write(whole, "kept", 100)
+    for broker in BROKERS:
+        whole.kill(broker)
+    before = {broker: log_length(whole, broker) for broker in (1, 2)}
+    for broker in (1, 2):
+        shutil.rmtree(whole.log_directory(broker))
+        shutil.move(tmp_path / f"backup-{broker}", whole.log_directory(broker))
+    with starting(whole, 1), starting(whole, 2):
+        for broker in (1, 2):
+            wait_for_log(whole, broker, "metadata was copied or restored", before[broker])
+        whole.start(3)
+    whole.wait_until_healthy()
+    assert records_left(whole, "kept") == 100
+
+
 def test_two_voters_without_their_disks_take_the_metadata_of_the_third(whole):
     create(whole, "third", [3])
     write(whole, "third", 100)

@@ -114,3 +114,21 @@ import Testing
   try files.open(path, create: false).write(bytes: old, at: 0)
   #expect(file(in: "second").isCopy == (files.birth(of: path) != nil))
 }
+
+/// Goal: `down && cp -a` makes a copy within the tolerance for creation times, and that copy must be recognized.
+@Test func aCopyRightAfterTheLastWriteIsACopy() throws {
+  let root = FileManager.default.temporaryDirectory.appending(path: "backup-\(UUID().uuidString)").path
+  defer { try? FileManager.default.removeItem(atPath: root) }
+  let files = PosixFileSystem()
+  let original = QuorumStateFile(path: "\(root)/data/quorum-state", files: files, voters: [BrokerID(1)])
+  let copy = QuorumStateFile(path: "\(root)/backup/quorum-state", files: files, voters: [BrokerID(1)])
+  try files.makeDirectories("\(root)/data")
+  try original.write(QuorumState(epoch: LeaderEpoch(4)))
+  let birth = files.birth(of: "\(root)/data/quorum-state")
+  // Creation times advance only with the kernel's tick.
+  repeat {
+    try? FileManager.default.removeItem(atPath: "\(root)/backup")
+    try FileManager.default.copyItem(atPath: "\(root)/data", toPath: "\(root)/backup")
+  } while birth != nil && files.birth(of: "\(root)/backup/quorum-state") == birth
+  #expect(copy.isCopy && !original.isCopy)
+}

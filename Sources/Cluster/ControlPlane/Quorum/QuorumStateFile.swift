@@ -128,7 +128,9 @@ package struct QuorumStateFile {
   package var isCopy: Bool {
     guard let text = soundText else { return false }
     if let written = Self.number("born", in: text), let birth = files.birth(of: path) {
-      return birth.subtracting(clamping: written).magnitude > Self.inexactness
+      if birth == written { return false }
+      if birth.subtracting(clamping: written).magnitude > Self.inexactness { return true }
+      // A copy made right after a shutdown is as close as that, but has other inode numbers.
     }
     guard let place, text.contains(Self.placeField) else { return false }
     return !text.contains(place)
@@ -147,8 +149,8 @@ package struct QuorumStateFile {
     try write(state)
   }
 
-  /// Our own field, for disks that do not know when a file was created: the serial numbers of the metadata's folder and
-  /// of a file in it that is never replaced. A restored backup may get the same numbers. Nil if the disk has none.
+  /// Our own field, for a missing or inconclusive creation time: the inode numbers of the metadata's folder and of a
+  /// file in it that is never replaced. A restored backup may get the same numbers. Nil if the disk has none.
   private var place: String? {
     let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
     guard let number = files.serial(of: folder) else { return nil }
