@@ -135,6 +135,7 @@ def test_the_supervisor_stops_a_consumer_and_then_the_platform_when_their_direct
 
     (platform / "timeline").rename(platform / "moved")
     until(lambda: "before you start timeline again" in log.read_text(), 60, "the consumer is stopped")
+    assert "restore all nodes" not in log.read_text()
 
     platform.rename(cluster.directory / "moved")
     until(lambda: not cluster.family.process_ids(), 60, "all processes have ended")

@@ -14,6 +14,9 @@ struct BrokerProgram: ManagedProgram {
   var name: String { "broker \(id)" }
   var logFile: String { "\(options.directory(of: id))/broker.log" }
   var ownDirectory: String? { "\(options.directory(of: id))/data" }
+  let replacementAdvice: String? =
+    "If other brokers have its data, an empty directory is enough. "
+    + "An older copy can lose acknowledged records: restore all nodes together (see docs/guides/backup.md)"
   var startLimit: Duration { launcher.startLimit }
   var stopLimit: Duration { launcher.stopLimit }
 

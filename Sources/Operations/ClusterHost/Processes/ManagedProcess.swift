@@ -127,7 +127,7 @@ final class ManagedProcess: Sendable {
     guard isFree else { throw ClusterError(.notPossible, "\(program.name) is already running") }
     defer { state.withLock { $0.isStarting = false } }
     if let error = care.directoryError { throw error }
-    try requireMovedDirectory()
+    try refuseIfMovedDirectoryIsMissing()
     try await program.prepare()
     let command = try program.command()
     let directory = openOwnDirectory()
@@ -166,22 +166,22 @@ final class ManagedProcess: Sendable {
 
   // MARK: - The program's own directory
 
-  private static let restoreWarning =
-    "An older copy can lose acknowledged records: restore all nodes together (see docs/guides/backup.md)"
-
   private func openOwnDirectory() -> DirectoryHandle? {
-    let advice = "Move it back before you start \(program.name) again. \(Self.restoreWarning)"
+    let advice = withReplacementAdvice("Move it back before you start \(program.name) again")
     return program.ownDirectory.flatMap { try? DirectoryHandle($0, advice: advice) }
   }
 
-  private func requireMovedDirectory() throws(ClusterError) {
+  private func withReplacementAdvice(_ message: String) -> String {
+    program.replacementAdvice.map { "\(message). \($0)" } ?? message
+  }
+
+  private func refuseIfMovedDirectoryIsMissing() throws(ClusterError) {
     guard state.withLock({ $0.wasDirectoryMoved }), let path = program.ownDirectory, !LocalFiles.exists(path) else {
       return
     }
     throw ClusterError(
       .notPossible,
-      "\(path) was moved while \(program.name) ran, and is still missing. Move it back. "
-        + "If other brokers have its data, an empty directory is enough. \(Self.restoreWarning)")
+      withReplacementAdvice("\(path) was moved while \(program.name) ran, and is still missing. Move it back"))
   }
 
   /// Blocks this thread while the process runs. A hung disk may block it for longer.
@@ -199,7 +199,7 @@ final class ManagedProcess: Sendable {
       }
       guard isRunning, let error else { continue }
       process.send(SIGKILL)
-      // The supervisor reports that one, once for all processes.
+      // If the service's whole directory is gone, the supervisor reports that once for all processes.
       guard care.directoryError == nil else { return }
       // `status` refers users to the program's log.
       LocalFiles.appendIfPresent("ERROR \(error)\n", to: program.logFile)

@@ -6,6 +6,8 @@ protocol ManagedProgram: Sendable {
   var logFile: String { get }
   /// The directory that only this program writes to. It may not exist yet.
   var ownDirectory: String? { get }
+  /// What users must know before they replace that directory with another one.
+  var replacementAdvice: String? { get }
   /// How long it may take to start.
   var startLimit: Duration { get }
   /// How long it may take for a clean shutdown.
@@ -21,5 +23,6 @@ protocol ManagedProgram: Sendable {
 
 extension ManagedProgram {
   var ownDirectory: String? { nil }
+  var replacementAdvice: String? { nil }
   var isFinished: Bool { false }
 }
