@@ -1,12 +1,13 @@
 """A cluster never continues silently without metadata that was committed."""
 
+import json
 import os
 import shutil
 
 import pytest
 
 from support.commands import ok, run
-from support.paths import BROKER
+from support.paths import BROKER, PROGRAM
 from test_data_directories import refused
 
 pytestmark = pytest.mark.embedded_only
@@ -18,6 +19,10 @@ def metadata(cluster, node):
 
 def broker(cluster, node):
     return BROKER, "--config", cluster.directory / f"broker-{node}" / "server.properties"
+
+
+def epoch(cluster, node):
+    return json.loads((metadata(cluster, node) / "quorum-state").read_text())["leaderEpoch"]
 
 
 def topics(cluster):
@@ -71,3 +76,39 @@ def test_emptied_metadata_is_recovered_unless_every_controller_has_lost_it(start
     cluster.tolerates_loss = True
     cluster.make_whole()
     assert [loss["topic"] for loss in cluster.status()["data_loss"]] == ["__cluster_metadata"]
+
+
+@pytest.mark.long
+def test_a_restarted_voter_keeps_committed_metadata_that_the_leader_lacks(start_cluster):
+    """Brokers 1 and 2 get back their old disks, which are no copies, and elect a leader without broker 3."""
+    cluster = start_cluster()
+    cluster.down()
+    old = {node: cluster.log_directory(node).rename(cluster.directory / f"old-{node}") for node in (1, 2)}
+    for node, directory in old.items():
+        shutil.copytree(directory, cluster.log_directory(node))
+    cluster.up()
+    # So many records that the other log cannot reach the same length during the test.
+    cluster.create_topic("posts", 300, 3)
+    cluster.wait_until_healthy()
+    ok(PROGRAM, "produce", "posts", "--data-dir", cluster.directory, given="kept")
+    for node in (1, 2, 3):
+        cluster.kill(node)
+
+    for node, directory in old.items():
+        shutil.rmtree(cluster.log_directory(node))
+        directory.rename(cluster.log_directory(node))
+    cluster.start(1)
+    cluster.start(2)
+    # With the highest epoch, broker 3 would win the next election.
+    while epoch(cluster, 1) <= epoch(cluster, 3):
+        cluster.kill(2)
+        cluster.kill(1)
+        cluster.start(1)
+        cluster.start(2)
+    assert "the leader lacks this node's metadata" in run(*broker(cluster, 3), limit=30).error
+
+    cluster.down()
+    for node in (1, 2):
+        shutil.rmtree(cluster.log_directory(node))
+    cluster.up()
+    assert ok(PROGRAM, "consume", "posts", "-e", "--values", "--data-dir", cluster.directory).text.split() == ["kept"]

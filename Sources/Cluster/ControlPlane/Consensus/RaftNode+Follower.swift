@@ -174,6 +174,10 @@ extension RaftNode {
     judgeCompleteness(hasAll: response.records.isEmpty, log)
   }
 
+  /// The high watermark is not stored, but a restarted voter may have the last replica of committed records. An
+  /// observer cannot give them back, so it follows the leader, and its broker reports the loss.
+  var truncationFloor: Offset { isVoter ? max(highWatermark, committedAtStart) : highWatermark }
+
   /// Removes records that the leader does not have: down to the end of the largest epoch that both logs may share,
   /// whichever end is smaller. The next Fetch compares again, until the logs agree (KIP-101, KIP-279). Never truncates
   /// below the high watermark, because that would lose committed records.
@@ -184,8 +188,8 @@ extension RaftNode {
     var target = own.epoch == leaderEnd.epoch ? min(own.offset, leaderEnd.offset) : own.offset
     if flaw("committed metadata is truncated") {
       target = max(log.startOffset, target - 3)
-    } else if target < highWatermark {
-      return fail(.truncationBelowHighWatermark(to: target, highWatermark: highWatermark), &effects)
+    } else if target < truncationFloor {
+      return fail(.truncationBelowHighWatermark(to: target, highWatermark: truncationFloor), &effects)
     }
     guard target < log.endOffset else { return pauseFetch() }
     try log.truncate(to: target)

@@ -36,9 +36,9 @@ extension RaftNode {
 
   mutating func startDownload(_ id: SnapshotID, _ effects: inout [RaftEffect]) {
     guard case .follower(var following) = state else { return }
-    guard id.offset >= highWatermark, id.epoch <= epoch else {
+    guard id.offset >= truncationFloor, id.epoch <= epoch else {
       // The snapshot would replace records that are committed here, and lose them.
-      return fail(.truncationBelowHighWatermark(to: id.offset, highWatermark: highWatermark), &effects)
+      return fail(.truncationBelowHighWatermark(to: id.offset, highWatermark: truncationFloor), &effects)
     }
     following.download = SnapshotDownload(id: id, position: 0)
     state = .follower(following)

@@ -44,6 +44,8 @@ public struct RaftNode: Sendable {
 
   /// They count while the log names none.
   let configuredVoters: [Voter]
+  /// `knownCommitted` if the log still had those records at the start, otherwise zero.
+  let committedAtStart: Offset
   var storedVoters: VoterSet?
   var addresses: [BrokerID: QuorumVoter]
   let bootstrapServers: [BrokerID]
@@ -83,6 +85,7 @@ public struct RaftNode: Sendable {
     self.clusterID = clusterID
     self.voters = voters.sorted()
     configuredVoters = self.voters
+    committedAtStart = configuration.knownCommitted <= log.endOffset ? configuration.knownCommitted : .zero
     self.addresses = Dictionary(addresses.map { ($0.id, $0) }) { first, _ in first }
     bootstrapServers = addresses.map(\.id).filter { $0 < .none }
     self.mayVote = mayVote
