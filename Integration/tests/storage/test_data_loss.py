@@ -250,7 +250,8 @@ def test_a_saved_topic_names_the_records_that_it_lacks(start_cluster, tmp_path):
     assert "has lost: offset 1 of posts-0" in cli(cluster, "topics", "save", "posts", tmp_path / "holed")
 
 
-def test_an_older_copy_of_the_only_replica_is_a_loss(start_cluster, tmp_path):
+@pytest.mark.parametrize("restore", ["into an empty directory", "over existing files", "without a checkpoint"])
+def test_an_older_copy_of_the_only_replica_is_a_loss(start_cluster, tmp_path, restore):
     cluster = start_cluster(tolerates_loss=True)
     cluster.create_topic("posts", 1, 1)
     write(cluster, "copied")
@@ -259,10 +260,15 @@ def test_an_older_copy_of_the_only_replica_is_a_loss(start_cluster, tmp_path):
     shutil.copytree(disk, tmp_path / "copy")
     cluster.up()
     write(cluster, "later")
+    cluster.create_topic("newer", 1, 3)
+    ok(PROGRAM, "produce", "newer", "--data-dir", cluster.directory, given="later")
     assert cluster.status()["data_loss"] == []
     cluster.down()
-    shutil.rmtree(disk)
-    shutil.copytree(tmp_path / "copy", disk)
+    if restore != "over existing files":
+        shutil.rmtree(disk)
+    if restore == "without a checkpoint":
+        (tmp_path / "copy" / "recovery-point-offset-checkpoint").unlink()
+    shutil.copytree(tmp_path / "copy", disk, dirs_exist_ok=True)
     cluster.up()
     assert read(cluster) == ["copied"]
     assert "any offsets from 1 of posts-0  unknown  election" in cli(cluster, "losses", code=10)

@@ -3,8 +3,8 @@ import Primitives
 import Wire
 
 extension BrokerEpoch {
-  /// The previous epoch of a broker that starts on copied files without a clean shutdown marker. Other controllers take
-  /// it for any unclean shutdown.
+  /// The previous epoch of a broker that starts on copied files that are damaged or lack a clean shutdown marker. Other
+  /// controllers take it for any unclean shutdown.
   package static let uncleanCopy: BrokerEpoch = BrokerEpoch(-2)
 }
 

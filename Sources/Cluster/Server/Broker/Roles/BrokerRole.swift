@@ -50,7 +50,7 @@ final class BrokerRole: @unchecked Sendable {
     }
     let cluster = ClusterView(nodeID: configuration.nodeID, incarnation: incarnation, file: configuration.values)
     var previousEpoch: BrokerEpoch = storage.isWhole ? directory.cleanEpoch ?? .none : .none
-    if directory.isRestored, directory.cleanEpoch == nil { previousEpoch = .uncleanCopy }
+    if directory.isRestored, previousEpoch == .none { previousEpoch = .uncleanCopy }
     lifecycle = BrokerLifecycle(
       directory, controller, quorum, incarnation: cluster.incarnation, previousEpoch: previousEpoch)
     let data = DataLoop(loop, cluster, storage, log: log)
