@@ -65,6 +65,15 @@ def records_left(cluster, topic):
     return leader_and_end(cluster, topic)[1]
 
 
+def acknowledge_possible_loss(cluster):
+    """After two disks are replaced, the controller cannot know whether the third replica was in sync."""
+    cluster.tolerates_loss = True
+    cluster.wait_until_healthy()
+    cluster.tolerates_loss = False
+    cluster.command("losses", "--acknowledge", "--data-dir", cluster.directory)
+    cluster.wait_until_healthy()
+
+
 def wait_for_log(cluster, broker, pattern, since=0):
     """Waits until the broker's log has this text after its first `since` bytes."""
     path = cluster.directory / f"broker-{broker}" / "broker.log"
@@ -175,7 +184,7 @@ def test_two_voters_with_backups_take_the_records_of_the_third(whole, tmp_path):
         for broker in (1, 2):
             wait_for_log(whole, broker, "metadata was copied or restored", before[broker])
         whole.start(3)
-    whole.wait_until_healthy()
+    acknowledge_possible_loss(whole)
     assert records_left(whole, "kept") == 100
 
 
@@ -202,7 +211,7 @@ def test_the_last_copy_leads_after_two_disks_were_lost(whole):
         shutil.rmtree(whole.log_directory(broker))
     with starting(whole, 1), starting(whole, 3):
         whole.start(2)
-    whole.wait_until_healthy()
+    acknowledge_possible_loss(whole)
     assert records_left(whole, "last-copy") == 100
 
 

@@ -275,6 +275,28 @@ def test_an_older_copy_of_the_only_replica_is_a_loss(start_cluster, tmp_path, re
     assert [loss["count"] for loss in cluster.status()["data_loss"]] == [None]
 
 
+@pytest.mark.parametrize("disks", ["empty", "older copies"])
+def test_losing_both_in_sync_replicas_is_a_loss(start_cluster, tmp_path, disks):
+    cluster = start_cluster(tolerates_loss=True)
+    cluster.create_topic("posts", 1, 3)
+    write(cluster, "copied")
+    cluster.down()
+    for broker in (1, 2):
+        shutil.copytree(cluster.log_directory(broker), tmp_path / f"copy-{broker}")
+    cluster.up()
+    cluster.wait_until_healthy()
+    cluster.kill(3)
+    write(cluster, "later")
+    cluster.down()
+    for broker in (1, 2):
+        shutil.rmtree(cluster.log_directory(broker))
+        if disks == "older copies":
+            shutil.copytree(tmp_path / f"copy-{broker}", cluster.log_directory(broker))
+    cluster.up()
+    assert read(cluster) == ["copied"]
+    assert "any offsets from 1 of posts-0" in cli(cluster, "losses", code=10)
+
+
 @pytest.mark.parametrize("kind", ["files", "snapshot"])
 def test_a_copy_of_a_running_broker_with_the_only_replica_is_a_loss(start_cluster, tmp_path, kind):
     cluster = start_cluster(tolerates_loss=True)

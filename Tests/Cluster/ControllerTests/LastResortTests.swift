@@ -224,6 +224,33 @@ import Wire
     #expect(h.partition("replicated")?.mayHaveLostRecords == false)
   }
 
+  enum Disk: CaseIterable { case kept, new, olderCopy }
+
+  /// Only brokers 1 and 2 have the last committed records. A loss is reported exactly if neither keeps its disk.
+  @Test(arguments: Disk.allCases, Disk.allCases) func losingAllInSyncReplicasIsALoss(first: Disk, second: Disk) {
+    var h = Harness.cluster {
+      $0.minInSyncReplicas = 2
+      $0.lastLeaderPatience = .seconds(3)
+    }
+    h.create("t", assignments: [[1, 2, 3]])
+    for id in [Int32(3), 2, 1] { h.kill(id) }
+    let disks: [(id: Int32, disk: Disk)] = [(1, first), (2, second), (3, .kept)]
+    for (id, disk) in disks {
+      let incarnation = 100 + UInt64(id)
+      switch disk {
+      case .kept: h.start(id, incarnation: incarnation)
+      case .new: h.start(id, incarnation: incarnation, directory: incarnation)
+      case .olderCopy: h.start(id, incarnation: incarnation, previous: 0)
+      }
+    }
+    for (id, disk) in disks {
+      let end: Int64 = disk == .new ? 0 : disk == .olderCopy || id == 3 ? 50 : 100
+      tell(&h, id, end: end, epoch: end == 0 ? -1 : 0)
+    }
+    #expect(h.partition("t")?.hasLeader == true)
+    #expect(h.partition("t")?.mayHaveLostRecords == (first != .kept && second != .kept))
+  }
+
   @Test func anOnlyReplicaThatWasCopiedToAnotherDiskLeads() {
     var h = Harness.cluster { $0.lastLeaderPatience = .seconds(3) }
     h.create("t", assignments: [[1]])

@@ -37,6 +37,7 @@ extension ActiveController {
         return response
       }
       records = changes
+      disksAtRestart[id] = departure.disks
     }
     let epoch =
       sameLife ? old?.epoch ?? BrokerEpoch.none : BrokerEpoch((nextOffset + Int64(records.count)).rawValue)

@@ -106,6 +106,15 @@ extension ActiveController {
     return used.first { partition.lastKnownElr.contains($0.id) }.map { [$0] } ?? used
   }
 
+  /// Whether the replica has restarted on an older copy of its disk, or without its disk.
+  func wasReplaced(_ id: BrokerID, in partition: PartitionRegistration) -> Bool {
+    switch disksAtRestart[id] {
+    case nil, .kept: false
+    case .stale: true
+    case .lost, .only: !image.keepsItsDisk(id, partition)
+    }
+  }
+
   /// Who may lead a partition with neither ISR nor ELR, the best first. Nil: the last known leader may lead at once.
   func lastResort(
     _ id: TopicIDPartition, _ partition: PartitionRegistration, _ heard: [(id: BrokerID, end: ReplicaLogEnd)]

@@ -42,6 +42,8 @@ struct PartitionChangeBuilder {
   var byLogEnd: [(id: BrokerID, end: ReplicaLogEnd)] = []
   /// Whether no replica's broker has registered with another disk. Only set without ISR and ELR.
   var keepsAllDisks = false
+  /// The replicas that have restarted on a new disk or an older copy. Only set without ISR and ELR.
+  var replaced: [BrokerID] = []
   private var mayLoseRecords = false
   private var elr: [BrokerID]
   private var lastKnownElr: [BrokerID]
@@ -123,6 +125,13 @@ struct PartitionChangeBuilder {
       return false
     }
     return !elrEnabled || min(minInSyncReplicas, replicas.count) == 1
+  }
+
+  /// Whether the replaced disks may have had the only copies of committed records. A last leader that kept its disk
+  /// rules that out for one disk. Two may have been a majority of the voters, so a later leader may be forgotten.
+  private var replacedMayHaveCommitted: Bool {
+    guard replicas.count > 1, replaced.count >= max(1, min(minInSyncReplicas, replicas.count)) else { return false }
+    return replaced.count > 1 || lastKnownElr.allSatisfy(replaced.contains)
   }
 
   /// The records that another of the compared logs has deleted, and this leader may still have.
@@ -212,6 +221,7 @@ struct PartitionChangeBuilder {
       mayLoseRecords = unclean.map { !hadAllRecords($0) } ?? false
     }
     guard let leader = unclean else { return .none }
+    if replacedMayHaveCommitted { mayLoseRecords = true }
     isr = [leader]
     elr = []
     lastKnownElr = []
