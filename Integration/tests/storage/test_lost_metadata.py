@@ -110,5 +110,7 @@ def test_a_restarted_voter_keeps_committed_metadata_that_the_leader_lacks(start_
     cluster.down()
     for node in (1, 2):
         shutil.rmtree(cluster.log_directory(node))
+    # Two new disks are reported as a possible loss.
+    cluster.tolerates_loss = True
     cluster.up()
     assert ok(PROGRAM, "consume", "posts", "-e", "--values", "--data-dir", cluster.directory).text.split() == ["kept"]
