@@ -178,6 +178,10 @@ extension LogSegment {
     while found.header.maxTimestamp < timestamp {
       let position = found.position + found.header.totalSize
       guard let next = try reader.header(at: position, end: size) else { return .nowhere }
+      // No checksum covers the base offset. If it led back, the search would never end.
+      guard next.baseOffset > offset, next.nextOffset > offset else {
+        throw .damaged(segment: baseOffset.rawValue, position: position, reason: "the batch's offsets are out of order")
+      }
       if position > limit { return .behind(next.baseOffset) }
       found = (next, position)
     }
