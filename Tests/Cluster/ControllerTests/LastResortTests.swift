@@ -251,6 +251,24 @@ import Wire
     #expect(h.partition("t")?.mayHaveLostRecords == (first != .kept && second != .kept))
   }
 
+  /// With `min.insync.replicas=1`, the leader may commit alone, but only after the follower has left the ISR.
+  @Test(arguments: [false, true]) func losingTheLeadersDiskIsALossIfItLedAlone(ledAlone: Bool) {
+    var h = Harness.cluster {
+      $0.minInSyncReplicas = 1
+      $0.lastLeaderPatience = .seconds(3)
+    }
+    h.create("t", assignments: [[1, 2]])
+    if ledAlone { h.kill(2) }
+    h.kill(1)
+    if !ledAlone { h.kill(2) }
+    h.start(2, incarnation: 102)
+    h.start(1, incarnation: 101, directory: 101)
+    tell(&h, 1, end: 0, epoch: -1)
+    tell(&h, 2, end: 50)
+    #expect(h.partition("t")?.leader == BrokerID(2))
+    #expect(h.partition("t")?.mayHaveLostRecords == ledAlone)
+  }
+
   @Test func anOnlyReplicaThatWasCopiedToAnotherDiskLeads() {
     var h = Harness.cluster { $0.lastLeaderPatience = .seconds(3) }
     h.create("t", assignments: [[1]])

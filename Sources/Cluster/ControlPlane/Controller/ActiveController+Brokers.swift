@@ -32,12 +32,15 @@ extension ActiveController {
     var records: [MetadataRecord] = []
     if !sameLife {
       let departure = departure(of: old, before: request, version)
+      if restarts[id]?.incarnation != request.incarnationId {
+        restarts[id] = BrokerRestart(
+          incarnation: request.incarnationId, disks: departure.disks, memberOf: image.partitionsByMember[id] ?? [])
+      }
       guard let changes = leaveAtOnce(id, departure, at: now, into: &effects) else {
         response.errorCode = ErrorCode.duplicateBrokerRegistration.rawValue
         return response
       }
       records = changes
-      disksAtRestart[id] = departure.disks
     }
     let epoch =
       sameLife ? old?.epoch ?? BrokerEpoch.none : BrokerEpoch((nextOffset + Int64(records.count)).rawValue)

@@ -12,6 +12,14 @@ struct LogComparison: Sendable {
   var isOver = false
 }
 
+/// What this controller saw when a broker last restarted. Only in memory.
+struct BrokerRestart: Sendable {
+  var incarnation: UUID128
+  var disks: Departure.Disks
+  /// The partitions that still had it in their ISR or ELR, or as their last known leader.
+  var memberOf: Set<TopicIDPartition>
+}
+
 /// Elects a leader when all members of ISR and ELR had an unclean shutdown.
 ///
 /// The last known leader had all committed records, but its disk may have lost the end of its log. The other replicas
@@ -108,7 +116,7 @@ extension ActiveController {
 
   /// Whether the replica has restarted on an older copy of its disk, or without its disk.
   func wasReplaced(_ id: BrokerID, in partition: PartitionRegistration) -> Bool {
-    switch disksAtRestart[id] {
+    switch restarts[id]?.disks {
     case nil, .kept: false
     case .stale: true
     case .lost, .only: !image.keepsItsDisk(id, partition)

@@ -46,7 +46,10 @@ extension ActiveController {
     let heard = logEnds(of: id, before)
     builder.lastResort = lastResort(id, before, heard)
     builder.byLogEnd = heard
-    if before.isLastResort { builder.replaced = before.replicas.filter { wasReplaced($0, in: before) } }
+    if before.isLastResort {
+      builder.replaced = before.replicas.filter { wasReplaced($0, in: before) }
+      builder.completeAtRestart = before.replicas.filter { restarts[$0]?.memberOf.contains(id) == true }
+    }
     builder.keepsAllDisks =
       before.isLastResort && before.replicas.allSatisfy { image.broker($0) == nil || image.keepsItsDisk($0, before) }
     return builder

@@ -44,8 +44,7 @@ public struct ActiveController: Sendable {
   var sessions: [BrokerID: BrokerSession] = [:]
   /// The brokers that have asked to be fenced while they ran. This outlives a session, which a hung disk may end too.
   var hungDisks: Set<BrokerID> = []
-  /// What each broker's last registration with this controller showed about its disk.
-  var disksAtRestart: [BrokerID: Departure.Disks] = [:]
+  var restarts: [BrokerID: BrokerRestart] = [:]
   /// In ascending order of `after`.
   var pending: [Pending] = []
   var held = HeldResponses()

@@ -44,6 +44,8 @@ struct PartitionChangeBuilder {
   var keepsAllDisks = false
   /// The replicas that have restarted on a new disk or an older copy. Only set without ISR and ELR.
   var replaced: [BrokerID] = []
+  /// The replicas that had all committed records when they restarted. Only set without ISR and ELR.
+  var completeAtRestart: [BrokerID] = []
   private var mayLoseRecords = false
   private var elr: [BrokerID]
   private var lastKnownElr: [BrokerID]
@@ -127,11 +129,11 @@ struct PartitionChangeBuilder {
     return !elrEnabled || min(minInSyncReplicas, replicas.count) == 1
   }
 
-  /// Whether the replaced disks may have had the only copies of committed records. A last leader that kept its disk
-  /// rules that out for one disk. Two may have been a majority of the voters, so a later leader may be forgotten.
+  /// Whether the replaced disks may have had the only copies of committed records. For one disk, a complete replica
+  /// rules that out. Two may have been a majority of the voters, so a later shrink of the ISR may be forgotten.
   private var replacedMayHaveCommitted: Bool {
     guard replicas.count > 1, replaced.count >= max(1, min(minInSyncReplicas, replicas.count)) else { return false }
-    return replaced.count > 1 || lastKnownElr.allSatisfy(replaced.contains)
+    return replaced.count > 1 || (lastKnownElr + completeAtRestart).allSatisfy(replaced.contains)
   }
 
   /// The records that another of the compared logs has deleted, and this leader may still have.
