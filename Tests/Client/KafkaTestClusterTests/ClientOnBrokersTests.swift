@@ -104,7 +104,8 @@ import Testing
   @Test(arguments: [false, true]) func recordsThatWereHeldBackAreNotSkipped(seeks: Bool) async throws {
     let cluster = try await KafkaTestCluster.start(brokers: 1)
     let servers = cluster.bootstrapServers
-    try await Admin.connect(to: servers).createTopic("letters", partitions: 2, replicationFactor: 1)
+    let admin = try await Admin.connect(to: servers)
+    try await admin.createTopic("letters", partitions: 2, replicationFactor: 1)
     let producer = try Producer(bootstrapServers: servers)
     func write(_ partition: Int32) async throws {
       try await producer.send(ProducerRecord(topic: "letters", partition: partition, value: []))
@@ -121,8 +122,8 @@ import Testing
         try first.seek(held, to: letter.offset)
         try first.pause([held])
       }
-      // The third record of the other partition arrives when the held one was fetched, too.
-      if letter.partition == 1, letter.offset == 2 { break }
+      // The held partition may be fetched much later than the other one. Only its commit shows that it was.
+      if try await admin.group("readers").positions.contains(where: { $0.partition == 0 }) { break }
       try await write(1)
     }
     await first.finish()
