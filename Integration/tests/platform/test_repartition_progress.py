@@ -306,9 +306,12 @@ def test_copying_back_is_refused(cluster):
     produce_post(cluster, "c.user-actions")
     commands.ok(*command(cluster, "c.", "d."), "--once")
 
-    assert "d.user-actions has copies of c.user-actions" in commands.run(*command(cluster, "d.", "c."), "--once").error
+    back = [*command(cluster, "d.", "c."), "--once"]
+    assert "c.user-actions has events of another platform" in commands.run(*back).error
     log = commands.ok(PROGRAM, "consume", "c.user-actions", "-e", "-b", cluster.bootstrap).text
     assert log.count("quincelane") == 1
+    commands.ok(PROGRAM, "topics", "delete", "c.user-actions", "-b", cluster.bootstrap)
+    assert "d.user-actions has copies of c.user-actions" in commands.run(*back).error
 
 
 def test_the_short_segments_of_a_running_erasure_are_not_inherited(cluster):
@@ -320,3 +323,15 @@ def test_the_short_segments_of_a_running_erasure_are_not_inherited(cluster):
         return commands.ok(PROGRAM, "topics", "describe", topic, "-b", cluster.bootstrap).text
 
     assert ["segment.ms" in describe(topic) for topic in ("e.user-actions", "f.user-actions")] == [True, False]
+
+
+def test_the_topics_of_another_platform_are_refused(cluster):
+    for prefix in ("mine.", "theirs."):
+        create_topics(cluster, prefix)
+        produce_post(cluster, prefix + "user-actions", text=f"{prefix}word")
+
+    ended = commands.run(*command(cluster, "mine.", "theirs."), "--once")
+
+    assert "theirs.user-actions has events of another platform" in ended.error
+    log = commands.ok(PROGRAM, "consume", "theirs.user-actions", "-e", "-b", cluster.bootstrap).text
+    assert "mine.word" not in log

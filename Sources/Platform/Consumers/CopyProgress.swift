@@ -40,6 +40,8 @@ struct CopyProgress {
   private var redactedSlots: Set<Slot> = []
   /// The ids that these have kept, by timestamp.
   private var redactedIDs: [Int64: Set<EventID>] = [:]
+  /// The timestamp of the new topic's oldest event that is neither a copy nor redacted.
+  private var oldestOriginal: Int64 = .max
   /// For each new partition that has lost its first records, the time before which its retention deletes a copy.
   var expiredBefore: [Int32: Int64] = [:]
 
@@ -54,6 +56,8 @@ struct CopyProgress {
     if record.headers.isEmpty, let value = record.value, Blank.isMarked(value) {
       redactedSlots.insert(Slot(partition: partition, timestamp: record.timestamp))
       if let id = Self.id(in: value) { redactedIDs[record.timestamp, default: []].insert(id) }
+    } else if record.timestamp < oldestOriginal, !record.headers.contains(where: Self.isOwn) {
+      if (try? Event(json: record.value ?? [])) != nil { oldestOriginal = record.timestamp }
     }
     for (name, value) in record.headers where Self.isOwn((name, value)) {
       let parts: [Substring] = String(decoding: value ?? [], as: UTF8.self).split(separator: "@")
@@ -68,6 +72,16 @@ struct CopyProgress {
         checkpoints[number] = Position(offset: offset, timestamp: timestamp)
       }
     }
+  }
+
+  /// Throws if the new topic has events, but no sign of an earlier run. Call it after all its records were noted.
+  func checkTarget() throws(BrokerError) {
+    guard oldestOriginal < .max, lastCopies.isEmpty, checkpoints.isEmpty, expiredBefore.isEmpty else { return }
+    // Redacted records from before the first event may be the copies of an interrupted run.
+    if redactedSlots.contains(where: { $0.timestamp < oldestOriginal }) { return }
+    let message: String =
+      "\(target) has events of another platform, and no copies of \(source). Use another --to-prefix"
+    throw .refused(code: .topicAlreadyExists, message: message)
   }
 
   /// Throws if more was copied than the source has. `logs` are the offsets of its partitions.

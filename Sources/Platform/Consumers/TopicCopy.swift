@@ -68,6 +68,8 @@ public struct TopicCopy {
     let sourceSettings = try await CopySettings.read(of: topic.nameInCluster, servers: servers)
     try settings.checkFitness(for: sourceSettings)
     progress = try await readProgress(in: prefix, expiredBefore: settings.expiryTime(now: WallClock.milliseconds))
+    // The other topics may have been empty during an earlier run.
+    if topic == .userActions { try progress.checkTarget() }
     try await progress.checkSource(logs(of: original))
   }
 
