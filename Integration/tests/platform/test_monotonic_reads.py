@@ -87,6 +87,46 @@ def test_reads_fail_until_a_corrupt_partition_of_the_timeline_is_rebuilt(broker,
     assert texts(gateway) == []
 
 
+def restore_views_from_before_a_block(broker, gateway, consumer):
+    """Leaves both processes stopped."""
+    folder, backup = broker.directory / "platform", broker.directory / "backup"
+    gateway.post(post(2, "rain"))
+    until(lambda: texts(gateway) == ["rain"], 60, "the post is shown")
+    gateway.end()
+    consumer.end()
+    shutil.copytree(folder, backup)
+    gateway.start()
+    consumer.start()
+    gateway.post({"type": "block", "user_id": 1, "target_id": 2})
+    until(lambda: texts(gateway) == [], 60, "the block is in effect")
+    gateway.end()
+    consumer.end()
+    shutil.rmtree(folder)
+    backup.rename(folder)
+
+
+def test_reads_fail_until_restored_views_have_caught_up(broker, stack):
+    consumer = own(stack, Consumer("timeline", broker, broker.directory))
+    gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
+    restore_views_from_before_a_block(broker, gateway, consumer)
+    gateway.start()
+    assert texts(gateway) is None
+    until(lambda: gateway.ask("GET", "/health/readable")[0] == 503, 60, "the load balancer is told")
+    consumer.start()
+    until(lambda: texts(gateway) is not None, 60, "the timeline has caught up")
+    assert texts(gateway) == []
+    assert not (broker.directory / "platform/timeline-floor").exists()
+
+
+def test_the_consumer_of_restored_views_records_how_far_they_had_come(broker, stack):
+    """Its next commit destroys the evidence."""
+    consumer = own(stack, Consumer("timeline", broker, broker.directory))
+    gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
+    restore_views_from_before_a_block(broker, gateway, consumer)
+    consumer.start()
+    until((broker.directory / "platform/timeline-floor").exists, 60, "the consumer has noticed")
+
+
 def test_a_search_waits_for_the_timeline_if_the_views_of_a_young_log_are_lost(broker, stack):
     timeline, index = (own(stack, Consumer(name, broker, broker.directory)) for name in ("timeline", "search-index"))
     gateway = own(stack, Gateway(broker.bootstrap, broker.directory))

@@ -72,7 +72,7 @@ public struct ConsumerProcess: Sendable {
       let generations = GenerationConsumers(self, database, counts, name: name, mark, training, say: say)
       return try await generations.run(until: isStopped)
     }
-    try await requireTimelineIfViewsAreLost(say: say, until: isStopped)
+    try await LostViews(servers: bootstrapServers, directory: directory).checkBeforeConsuming(sink, say: say, until: isStopped)
     if isStopped() { return }
     if sink == .timeline, instance == 1 { ErasureUpgrade(directory: directory).start(say: say) }
     await DeferredRebuild(sink, in: directory).beginIfOrdered(on: bootstrapServers, say: say)
@@ -82,45 +82,6 @@ public struct ConsumerProcess: Sendable {
     repeat {
       try await platform.requireAlone(in: [sink], instance: instance, on: bootstrapServers, say: say, until: isStopped)
     } while try await consume(as: membership, mark, training, say: say, until: isStopped) == .mustRejoin
-  }
-
-  /// Committed offsets without any file show that the views are lost, and with them blocks that were in effect.
-  /// Waits until the brokers tell, because the first new file destroys this evidence.
-  private func requireTimelineIfViewsAreLost(say: (String) -> Void, until isStopped: () -> Bool)
-    async throws(ConsumerError)
-  {
-    let requirement = TimelineRequirement(in: directory)
-    guard (try? SinkDirectory(directory, sink).generations().isEmpty) != false else { return }
-    // A new cluster needs a moment to create its coordinators.
-    var complaintIsDue: ContinuousClock.Instant = .now + .seconds(10)
-    while !requirement.isSet, !isStopped() {
-      do throws(BrokerError) {
-        guard try await mayHaveCommitted(sink), try await mayHaveCommitted(.timeline) else { return }
-      } catch {
-        if .now >= complaintIsDue {
-          say("cannot read the committed offsets: \(error); retrying")
-          complaintIsDue = .now + .seconds(60)
-        }
-        try? await Task.sleep(for: .milliseconds(250))
-        continue
-      }
-      do throws(DatabaseError) { try requirement.set() } catch { throw .results(.database(error)) }
-    }
-  }
-
-  /// Also true if the ACLs hide the group.
-  private func mayHaveCommitted(_ sink: Sink) async throws(BrokerError) -> Bool {
-    let timeout: Duration = .seconds(2)
-    do throws(BrokerError) {
-      let admin = try await Admin.connect(to: bootstrapServers)
-      let address = try await admin.coordinator(of: sink.fileGroup, timeout: timeout).address
-      let groups = try await admin.broker.connect(to: address).committedOffsets(of: [sink.fileGroup], timeout: timeout)
-      if let code = groups.first?.error, code != .groupIdNotFound { throw .refused(code: code, message: sink.fileGroup) }
-      return groups.flatMap(\.offsets).contains { $0.offset > 0 }
-    } catch {
-      guard case .refused(code: .groupAuthorizationFailed, _) = error else { throw error }
-      return true
-    }
   }
 
   enum End { case stopped, mustRejoin }

@@ -31,6 +31,7 @@ package final class FileStore: ResultStore {
   package func read<Result: Sendable>(_ sink: Sink, _ body: (any SinkRows) throws(DatabaseError) -> Result)
     throws(DatabaseError) -> Result
   {
+    if sink == .timeline { try TimelineFloor(in: directory).check() }
     // First, because the timeline may become complete, and get its marker, after the files were listed.
     let needsAll = sink == .timeline && isTimelineRequired
     return try files(sink, only: nil) { files throws(DatabaseError) in

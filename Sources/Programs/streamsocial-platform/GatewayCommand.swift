@@ -54,6 +54,9 @@ enum GatewayCommand {
     let createsTopics = arguments[ConsumerCommand.createTopics]
     let (ends, end) = AsyncStream.makeStream(of: GatewayError?.self)
     let oldConsumers = OldConsumers(servers: servers, directory: directory + "/platform", database: results.database)
+    if case .files(let path) = results {
+      await LostViews(servers: servers, directory: path).checkBeforeServing { ServiceLog.say("gateway", $0) }
+    }
     let server = try GatewayServer(
       options,
       topics: {

@@ -1,0 +1,106 @@
+import Database
+import KafkaClient
+import Primitives
+import SQLiteResults
+import Sinks
+import Social
+
+/// Compares SQLite views with their groups' committed offsets. If the views are gone, or older than these offsets, then
+/// blocks and deletions that were in effect are missing, and reads must fail until the timeline has them again.
+package struct LostViews: Sendable {
+  private let servers: String
+  private let directory: String
+
+  private static let timeout: Duration = .seconds(2)
+  private static let retryDelay: Duration = .milliseconds(250)
+
+  package init(servers: String, directory: String) { (self.servers, self.directory) = (servers, directory) }
+
+  /// Waits until the brokers respond, because the consumer's first file and first commit destroy the evidence.
+  func checkBeforeConsuming(_ sink: Sink, say: (String) -> Void, until isStopped: () -> Bool)
+    async throws(ConsumerError)
+  {
+    // A new cluster needs a moment to create its coordinators.
+    var complaintIsDue: ContinuousClock.Instant = .now + .seconds(10)
+    while !isStopped() {
+      do {
+        if !hasFiles(sink) { return try await requireTimelineIfCommitted(sink) }
+        if sink == .timeline { try await updateFloor(say: say) }
+        return
+      } catch let error as DatabaseError {
+        throw .results(.database(error))
+      } catch {
+        if .now >= complaintIsDue {
+          say("cannot read the committed offsets: \(error); retrying")
+          complaintIsDue = .now + .seconds(60)
+        }
+        try? await Task.sleep(for: Self.retryDelay)
+      }
+    }
+  }
+
+  /// The gateway may start before the consumer. It waits only briefly, because it also serves reads without brokers.
+  package func checkBeforeServing(say: (String) -> Void) async {
+    guard hasFiles(.timeline) else { return }
+    let deadline: ContinuousClock.Instant = .now + Self.timeout
+    while (try? await updateFloor(say: say)) == nil, .now < deadline { try? await Task.sleep(for: Self.retryDelay) }
+  }
+
+  private func hasFiles(_ sink: Sink) -> Bool { (try? SinkDirectory(directory, sink).generations().isEmpty) == false }
+
+  private func requireTimelineIfCommitted(_ sink: Sink) async throws {
+    let requirement = TimelineRequirement(in: directory)
+    if requirement.isSet { return }
+    for group in [sink, .timeline] {
+      // A group that the ACLs hide may have committed.
+      guard try await committedOffsets(of: group)?.values.contains(where: { $0 > 0 }) != false else { return }
+    }
+    try requirement.set()
+  }
+
+  private func updateFloor(say: (String) -> Void) async throws {
+    // First, because a running consumer commits only what its files have, and only after it has stored the floor.
+    let committed: [TopicPartition: Int64] = try await committedOffsets(of: .timeline) ?? [:]
+    let floor = TimelineFloor(in: directory)
+    let stored: TimelineFloor.Offsets? = try? floor.stored()
+    var offsets: TimelineFloor.Offsets = stored ?? [:]
+    for (place, offset) in committed where place.topic == SocialTopic.userActions.nameInCluster {
+      offsets.merge([PartitionName(.userActions, place.partition.rawValue): offset], uniquingKeysWith: max)
+    }
+    offsets = try floor.unreached(of: offsets)
+    if !offsets.isEmpty { offsets = try floor.unreached(of: try await limitedToLogEnds(offsets)) }
+    if offsets != stored { try floor.store(offsets) }
+    if !offsets.isEmpty {
+      say("the timeline's files are older than its committed offsets; reads fail until it has caught up")
+    }
+  }
+
+  /// A log that has lost its end might not reach these offsets for a long time.
+  private func limitedToLogEnds(_ offsets: TimelineFloor.Offsets) async throws(BrokerError) -> TimelineFloor.Offsets {
+    func place(of name: PartitionName) -> TopicPartition {
+      TopicPartition(name.topic.nameInCluster, PartitionID(name.partition))
+    }
+    let admin = try await Admin.connect(to: servers, timeout: Self.timeout)
+    // The floor must be stored even if some partitions have no leader.
+    let ends = (try? await admin.offsets(of: offsets.keys.map(place), at: .latest, timeout: Self.timeout)) ?? [:]
+    return Dictionary(uniqueKeysWithValues: offsets.map { ($0.key, min($0.value, ends[place(of: $0.key)] ?? .max)) })
+  }
+
+  /// Nil if the ACLs hide the group.
+  private func committedOffsets(of sink: Sink) async throws(BrokerError) -> [TopicPartition: Int64]? {
+    do throws(BrokerError) {
+      let admin = try await Admin.connect(to: servers, timeout: Self.timeout)
+      let address = try await admin.coordinator(of: sink.fileGroup, timeout: Self.timeout).address
+      let coordinator = try await admin.broker.connect(to: address)
+      let groups = try await coordinator.committedOffsets(of: [sink.fileGroup], timeout: Self.timeout)
+      if let code = groups.first?.error, code != .groupIdNotFound {
+        throw .refused(code: code, message: sink.fileGroup)
+      }
+      let rows = groups.flatMap(\.offsets).map { (TopicPartition($0.topic, PartitionID($0.partition)), $0.offset) }
+      return Dictionary(rows, uniquingKeysWith: max)
+    } catch {
+      guard case .refused(code: .groupAuthorizationFailed, _) = error else { throw error }
+      return nil
+    }
+  }
+}
