@@ -91,6 +91,8 @@ def run_checks(options: argparse.Namespace, report: Report) -> int:
         print("KAFKA_HOME is not set, so the checks that need Apache Kafka will fail.", file=sys.stderr)
     for number in (signal.SIGINT, signal.SIGTERM):
         signal.signal(number, signal.default_int_handler)
+    if signal.getsignal(signal.SIGHUP) != signal.SIG_IGN:  # as under nohup
+        signal.signal(signal.SIGHUP, signal.default_int_handler)
     FOLDER.mkdir(parents=True, exist_ok=True)
     with (FOLDER / "lock").open("w") as lock:
         try:
@@ -109,7 +111,10 @@ def run_checks(options: argparse.Namespace, report: Report) -> int:
 def main() -> int:
     parser = command_line()
     options = parser.parse_args()
-    previous = options.previous and shlex.quote(str(options.previous.resolve()))
+    try:
+        previous = options.previous and plan.PreviousRelease.read(options.previous)
+    except OSError as error:
+        parser.error(f"--previous needs a folder with the last release's programs: {error}")
     checks = plan.checks(previous, options.containers, options.soak_minutes)
     if unknown := [name for name in options.names if name not in checks]:
         parser.error(f"there is no check {unknown[0]!r}. These exist: {', '.join(checks)}")

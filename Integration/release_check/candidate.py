@@ -2,6 +2,7 @@
 
 import hashlib
 import pathlib
+import shutil
 import subprocess
 
 from support.paths import ROOT
@@ -37,6 +38,10 @@ class Candidate:
 
     def check_out(self) -> None:
         """Discards all changes in the clone, but keeps its builds."""
+        # The clone shares this repository's objects by their absolute path, which changes if the checkout is moved.
+        alternates = CLONE / ".git/objects/info/alternates"
+        if alternates.exists() and not pathlib.Path(alternates.read_text().strip()).exists():
+            shutil.rmtree(CLONE)
         if not (CLONE / ".git").exists():
             git("clone", "--quiet", "--shared", "--no-checkout", ROOT, CLONE)
         git("checkout", "--quiet", "--force", "--detach", self.commit, folder=CLONE)

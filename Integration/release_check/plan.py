@@ -2,6 +2,10 @@
 
 import dataclasses
 import enum
+import hashlib
+import pathlib
+import shlex
+from typing import Self
 
 PREVIOUS_RELEASE = "62833097"
 
@@ -91,6 +95,22 @@ class Step:
     kind: Kind = Kind.EXCLUSIVE
 
 
+@dataclasses.dataclass(frozen=True)
+class PreviousRelease:
+    """A folder with the last release's programs. Git does not know them, so their hash is part of the command."""
+
+    folder: pathlib.Path
+    digest: str
+
+    @classmethod
+    def read(cls, folder: pathlib.Path) -> Self:
+        others = sorted(path for path in folder.glob("streamsocial-*") if path.is_file())
+        digest = hashlib.sha256()
+        for program in [folder / "streamsocial", *others]:
+            digest.update(program.read_bytes())
+        return cls(folder.resolve(), digest.hexdigest()[:16])
+
+
 def seed_slices(name: str, flags: str, seeds: int, size: int = 100) -> list[Step]:
     command = f"nice -n 19 scripts/simulate {flags} --seeds {size}"
     return [
@@ -145,9 +165,11 @@ def pytest_steps() -> list[Step]:
     ]
 
 
-def fault_steps(previous: str | None, soak_minutes: float) -> list[Step]:
-    old = previous or f"$(scripts/build-release {PREVIOUS_RELEASE})"
+def fault_steps(previous: PreviousRelease | None, soak_minutes: float) -> list[Step]:
+    old = shlex.quote(str(previous.folder)) if previous else f"$(scripts/build-release {PREVIOUS_RELEASE})"
     upgrade = f'old={old} && scripts/test-upgrade "$old" "$PWD/{BUILT}"'
+    if previous:
+        upgrade += f" # {previous.digest}"
     soak = (*HARNESS, "Integration/soak")
     return [
         on_shipped_build("upgrade", upgrade, *soak, "Integration/upgrade", "scripts/build-release"),
@@ -160,8 +182,10 @@ def fault_steps(previous: str | None, soak_minutes: float) -> list[Step]:
     ]
 
 
-def checks(previous: str | None = None, containers: str = "docker", soak_minutes: float = 60) -> dict[str, list[Step]]:
-    """The steps of each check. `previous` is a folder with the last release's programs, quoted for the shell."""
+def checks(
+    previous: PreviousRelease | None = None, containers: str = "docker", soak_minutes: float = 60
+) -> dict[str, list[Step]]:
+    """The steps of each check."""
     steps = [
         Step("figures", "scripts/benchmark --check", EVERYTHING),
         Step("arm", "scripts/test-arm", ("scripts/test-arm", "Sources/Host/CCRC32C", "Integration/support/crc32c.c")),

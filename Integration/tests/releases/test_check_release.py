@@ -3,6 +3,7 @@
 import json
 import re
 import shutil
+import signal
 import subprocess
 
 import pytest
@@ -75,6 +76,21 @@ def test_a_result_holds_only_for_its_options(tree):
     assert check(tree, "soke")[:2] == check(tree, "--commit", "missing")[:2] == (2, [])
 
 
+def test_an_upgrade_holds_only_for_the_programs_that_it_began_with(tree):
+    previous = tree.parent / "previous"
+    previous.mkdir()
+    for content, calls in [("one", ["test-upgrade"]), ("one", []), ("two", ["test-upgrade"])]:
+        (previous / "streamsocial").write_text(content)
+        assert check(tree, "upgrade", "--previous", previous)[:2] == (0, calls)
+    shutil.rmtree(previous)
+    assert check(tree, "upgrade", "--previous", previous)[:2] == (2, [])
+
+
+def test_a_moved_checkout_gets_a_new_clone(tree):
+    assert check(tree, "figures")[0] == 0
+    assert check(tree.rename(tree.parent / "moved"), "figures", "--again")[:2] == (0, ["benchmark"])
+
+
 def test_a_change_repeats_only_the_checks_that_depend_on_it(tree):
     chosen = ("kubernetes", "fuzz", "seeds-postgres")
     assert check(tree, *chosen)[0] == 0
@@ -119,13 +135,14 @@ def test_slices_resume_and_merge_their_coverage(tree):
     assert code == 1 and "never reached: splits" in text
 
 
-def test_seeds_run_beside_the_soak_test_and_an_interrupted_run_continues(tree):
+@pytest.mark.parametrize("interruption", [signal.SIGTERM, signal.SIGHUP])
+def test_seeds_run_beside_the_soak_test_and_an_interrupted_run_continues(tree, interruption):
     behave(tree, "soak", "while :; do sleep 0.1; done")
     process = start(tree, "seeds-growth", "soak")
     report = tree / "Integration/release_check/report.json"
     until(lambda: report.exists() and json.loads(report.read_text())["checks"]["seeds-growth"] == "passed")
     assert check(tree, "arm")[0] == 1, "a second run must not share the clone"
-    process.terminate()
+    process.send_signal(interruption)
     assert "interrupted" in process.communicate()[0] and process.returncode == 130
     behave(tree, "soak", "")
     assert check(tree, "seeds-growth", "soak", "--minutes", "0")[:2] == (1, [])
