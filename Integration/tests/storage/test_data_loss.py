@@ -2,8 +2,11 @@
 
 import contextlib
 import json
+import os
 import shutil
+import signal
 import time
+from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
@@ -295,6 +298,58 @@ def test_losing_both_in_sync_replicas_is_a_loss(start_cluster, tmp_path, disks):
     cluster.up()
     assert read(cluster) == ["copied"]
     assert "any offsets from 1 of posts-0" in cli(cluster, "losses", code=10)
+
+
+@pytest.mark.parametrize("end", ["down", "kill"])
+def test_an_older_copy_is_still_a_loss_after_a_start_without_a_quorum(start_cluster, tmp_path, end):
+    cluster = start_cluster(tolerates_loss=True)
+    cluster.create_topic("posts", 1, 1)
+    write(cluster, "copied")
+    broker = cluster.leader("posts")
+    disk = cluster.log_directory(broker)
+    cluster.down()
+    shutil.copytree(disk, tmp_path / "copy")
+    cluster.up()
+    write(cluster, "later")
+    for node in (1, 2, 3):
+        cluster.kill(node)
+    shutil.rmtree(disk)
+    shutil.copytree(tmp_path / "copy", disk)
+    log = disk.parent / "broker.log"
+    starts = log.read_text().count("not registered yet")
+    cluster.start(broker)
+    until(lambda: log.read_text().count("not registered yet") > starts, 60, "the broker waits for a controller")
+    if end == "kill":
+        cluster.kill(broker)
+    cluster.down()
+    cluster.up()
+    assert read(cluster) == ["copied"]
+    assert "any offsets from 1 of posts-0" in cli(cluster, "losses", code=10)
+    assert not (disk / ".restored").exists()
+
+
+@pytest.mark.parametrize("survivor", ["killed", "paused"])
+def test_a_majority_of_new_voters_is_a_possible_loss(start_cluster, survivor):
+    """The survivor's metadata still has it in the ISR, because only the other two knew that it had left."""
+    cluster = start_cluster(tolerates_loss=True)
+    cluster.create_topic("posts", 1, 2, configs=[("min.insync.replicas", "1")])
+    write(cluster, "copied")
+    last = cluster.leader("posts")
+    others = {1, 2, 3} - {last}
+    with contextlib.ExitStack() as stack:
+        if survivor == "killed":
+            cluster.kill(last)
+        else:
+            stack.callback(os.kill, cluster.freeze(last), signal.SIGCONT)
+        ok(PROGRAM, "produce", "posts", "-b", cluster.servers(*others), given="later")
+        for broker in others:
+            cluster.kill(broker)
+            shutil.rmtree(cluster.log_directory(broker))
+    with ThreadPoolExecutor() as pool:
+        list(pool.map(cluster.start, others if survivor == "paused" else (1, 2, 3)))
+    cluster.wait_until_healthy()
+    assert read(cluster) == ["copied"]
+    assert "__cluster_metadata-0" in cli(cluster, "losses", code=10)
 
 
 @pytest.mark.parametrize("kind", ["files", "snapshot"])

@@ -35,6 +35,7 @@ extension ActiveController {
       if restarts[id]?.incarnation != request.incarnationId {
         restarts[id] = BrokerRestart(
           incarnation: request.incarnationId, disks: departure.disks, memberOf: image.partitionsByMember[id] ?? [])
+        noteDisks(departure.disks, ofVoter: id)
       }
       guard let changes = leaveAtOnce(id, departure, at: now, into: &effects) else {
         response.errorCode = ErrorCode.duplicateBrokerRegistration.rawValue
@@ -56,7 +57,19 @@ extension ActiveController {
     sessions[id] = BrokerSession(lastContact: now)
     hungDisks.remove(id)
     response.brokerEpoch = epoch.rawValue
+    if completesReplacedMajority(id) { response.unknownTags.markLoss() }
     return response
+  }
+
+  private mutating func noteDisks(_ disks: Departure.Disks, ofVoter id: BrokerID) {
+    guard disks == .lost || disks == .stale, quorum.voters.contains(id), !heardBrokers.contains(id) else { return }
+    if !replacedVoters.contains(id) { replacedVoters.append(id) }
+  }
+
+  /// Such a majority may have committed metadata that this controller lacks, such as a topic, or an ISR without the
+  /// surviving replica. Only one broker is told, and only until its first heartbeat.
+  private func completesReplacedMajority(_ id: BrokerID) -> Bool {
+    !heardBrokers.contains(id) && replacedVoters.firstIndex(of: id) == quorum.voters.count / 2
   }
 
   /// What a restarted broker loses in its partitions. Its logs are trusted only if the request proves that its last
@@ -165,6 +178,7 @@ extension ActiveController {
     session.lastContact = now
     session.metadataOffset = Offset(request.currentMetadataOffset)
     sessions[id] = session
+    heardBrokers.insert(id)
     if !request.wantFence { hungDisks.remove(id) }
     response.isCaughtUp = request.currentMetadataOffset >= broker.epoch.rawValue
     let before = nextOffset

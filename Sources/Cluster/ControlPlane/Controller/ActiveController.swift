@@ -45,6 +45,10 @@ public struct ActiveController: Sendable {
   /// The brokers that have asked to be fenced while they ran. This outlives a session, which a hung disk may end too.
   var hungDisks: Set<BrokerID> = []
   var restarts: [BrokerID: BrokerRestart] = [:]
+  /// The brokers that have sent this controller a heartbeat.
+  var heardBrokers: Set<BrokerID> = []
+  /// The voters that got a new disk or an older copy before this controller heard from them, in the order of discovery.
+  var replacedVoters: [BrokerID] = []
   /// In ascending order of `after`.
   var pending: [Pending] = []
   var held = HeldResponses()

@@ -35,6 +35,11 @@ extension MetadataImage {
   }
 }
 
+extension BrokerRegistrationResponse {
+  /// Whether this broker completes a majority of voters that have lost their disks. The broker reports that as a loss.
+  package var mayHaveLostMetadata: Bool { unknownTags.marksLoss }
+}
+
 /// ``PartitionRegistration/mayHaveLostRecords`` in a partition's records. Apache Kafka ignores the field.
 extension UnknownTags {
   private static let lossTag: UInt32 = 10_001

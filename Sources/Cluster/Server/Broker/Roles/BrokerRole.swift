@@ -1,4 +1,5 @@
 import BackupRounds
+import CommitLog
 import Controller
 import LogStore
 import Machine
@@ -10,6 +11,7 @@ import Primitives
 import Quorum
 import Redundancy
 import Secrets
+import Wire
 
 extension MetadataChanges: MetadataSubscriber {}
 
@@ -49,8 +51,11 @@ final class BrokerRole: @unchecked Sendable {
       try ListenerSecurity($0, configuration, on: loop, directory.files, secrets: machine.secrets, log: log)
     }
     let cluster = ClusterView(nodeID: configuration.nodeID, incarnation: incarnation, file: configuration.values)
-    var previousEpoch: BrokerEpoch = storage.isWhole ? directory.cleanEpoch ?? .none : .none
-    if directory.isRestored, previousEpoch == .none { previousEpoch = .uncleanCopy }
+    var previousEpoch: BrokerEpoch = storage.isWhole ? directory.restoredEpoch ?? directory.cleanEpoch ?? .none : .none
+    if directory.restoredEpoch != nil {
+      try storage.directory.markRestored(epoch: previousEpoch)
+      if previousEpoch == .none { previousEpoch = .uncleanCopy }
+    }
     lifecycle = BrokerLifecycle(
       directory, controller, quorum, incarnation: cluster.incarnation, previousEpoch: previousEpoch)
     let data = DataLoop(loop, cluster, storage, log: log)
@@ -110,6 +115,16 @@ final class BrokerRole: @unchecked Sendable {
     openToClients()
   }
 
+  /// The controller has now judged this start.
+  func registered(_ response: BrokerRegistrationResponse) {
+    do throws(LogError) { try data.storage.directory.removeRestoredMarker() } catch {
+      data.log.warn("cannot remove the marker of a restore", "error=\"\(error)\"")
+    }
+    guard response.mayHaveLostMetadata else { return }
+    data.log.error("a majority of the voters has new or older disks, so metadata and records may be lost", "")
+    recordMetadataLoss(.election)
+  }
+
   /// A broker's epoch is the offset of its registration. If that offset was committed before, the controllers have lost
   /// records, and have continued without them.
   private func recordLostMetadata() {
@@ -122,9 +137,13 @@ final class BrokerRole: @unchecked Sendable {
     let registration = Offset(own.epoch.rawValue)
     guard registration < committed else { return }
     data.log.error("the controllers have lost metadata", "committed=\(committed) registration=\(registration)")
+    recordMetadataLoss(.truncated)
+  }
+
+  private func recordMetadataLoss(_ cause: DataLoss.Cause) {
     let name = TopicPartition(TopicName.clusterMetadata, PartitionID(0))
     // The ledger retries a failed write.
-    try? data.storage.losses.record(DataLoss(.truncated, name, Offset.zero..<Offset.zero, at: data.wallClock))
+    try? data.storage.losses.record(DataLoss(cause, name, Offset.zero..<Offset.zero, at: data.wallClock))
   }
 
   /// Lets clients in once the controller has registered this start of the broker and its metadata includes that. Until

@@ -15,8 +15,9 @@ struct NodeDirectory {
   let id: UUID128
   /// Whether the metadata's files show that they were copied. Those of a disk's snapshot do not.
   let isCopy: Bool
-  /// Whether it is a copy, or the operator has deleted `quorum-state`, which declares a restored snapshot.
-  let isRestored: Bool
+  /// The copy's `cleanEpoch`, or `none`, if the directory was restored since the broker last registered. Deleting
+  /// `quorum-state` declares a restored snapshot.
+  let restoredEpoch: BrokerEpoch?
   /// The broker's epoch at its last shutdown. Nil if that was not clean.
   let cleanEpoch: BrokerEpoch?
   /// For files that may use the disk's reserve: all but the partitions' logs.
@@ -72,7 +73,7 @@ struct NodeDirectory {
     if !stateFile.isOriginal { try directory.syncAfterCopy() }
     let isCopy = stateFile.isCopy
     self.isCopy = isCopy
-    isRestored = isCopy || (!stateFile.exists && committed.offsetAtStart > .zero && files.exists(metadataPath))
+    let isRestored = isCopy || (!stateFile.exists && committed.offsetAtStart > .zero && files.exists(metadataPath))
     if isCopy || (!isOwn && stateFile.exists) {
       log.warn(
         isCopy ? "metadata was copied or restored, and may be old" : "metadata may be another node's",
@@ -83,6 +84,9 @@ struct NodeDirectory {
       if !isCopy { try stateFile.markIncomplete() }
     }
     let cleanEpoch = try directory.takeCleanShutdown()
+    restoredEpoch = isRestored ? cleanEpoch ?? BrokerEpoch.none : try directory.restoredEpoch()
+    // The epoch follows when the logs have proved complete. Their recovery may remove the signs of damage.
+    if restoredEpoch != nil, configuration.roles.isBroker { try directory.markRestored(epoch: .none) }
     log.info("starting", "cluster=\(clusterID) directory=\"\(path)\" clean_shutdown=\(cleanEpoch != nil)")
 
     let metadataName = TopicPartition(QuorumWire.topic, PartitionID(0))

@@ -96,6 +96,18 @@ public final class LogDirectory {
 
   static let cleanShutdownFile = ".kafka_cleanshutdown"
 
+  /// The epoch of the clean shutdown after which a restored directory was copied, or `none`. Nil without a marker.
+  package func restoredEpoch() throws(LogError) -> BrokerEpoch? {
+    try text(Self.restoredFile).map { BrokerEpoch(Int64($0) ?? -1) }
+  }
+
+  /// Keeps the evidence of a restore until the broker has registered, because each start destroys it.
+  package func markRestored(epoch: BrokerEpoch) throws(LogError) { try write(Self.restoredFile, "\(epoch.rawValue)") }
+
+  package func removeRestoredMarker() throws(LogError) { try removeFile(Self.restoredFile) }
+
+  static let restoredFile = ".restored"
+
   // MARK: The machine
 
   /// Whether there was no reboot or remount since the last call of ``note(boot:)``. Then the page cache has lost
