@@ -181,6 +181,8 @@ def test_the_only_voter_gets_its_metadata_back_from_a_broker(nodes):
     shutil.copytree(nodes.path(2, METADATA), nodes.path(1, METADATA))
     nodes.start(1)
     nodes.start(2)
+    until(lambda: nodes.status()["data_loss"], 60, "the last changes of the metadata are reported as possibly lost")
+    nodes.ask("losses", "--acknowledge")
     nodes.healthy()
     assert nodes.posts() == ["a", "b", "c"]
 

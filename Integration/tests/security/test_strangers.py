@@ -197,7 +197,7 @@ def test_two_voters_without_their_disks_take_the_metadata_of_the_third(whole):
         shutil.rmtree(whole.log_directory(broker))
     with starting(whole, 1), starting(whole, 2):
         whole.start(3)
-    whole.wait_until_healthy()
+    acknowledge_possible_loss(whole)
     assert whole.leader("third") == 3 and records_left(whole, "third") == 100
 
 

@@ -325,7 +325,7 @@ def test_an_older_copy_is_still_a_loss_after_a_start_without_a_quorum(start_clus
     cluster.up()
     assert read(cluster) == ["copied"]
     assert "any offsets from 1 of posts-0" in cli(cluster, "losses", code=10)
-    assert not (disk / ".restored").exists()
+    assert not (disk / "__cluster_metadata-0/restored").exists()
 
 
 @pytest.mark.parametrize("survivor", ["killed", "paused"])

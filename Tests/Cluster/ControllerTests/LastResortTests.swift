@@ -251,6 +251,21 @@ import Wire
     #expect(h.partition("t")?.mayHaveLostRecords == (first != .kept && second != .kept))
   }
 
+  /// Voters 2 and 3 get new disks. That is safe only if this controller saw 2 recover before 3 failed.
+  @Test(arguments: [false, true], [false, true]) func aMajorityOfNewVotersIsALoss(isNewTerm: Bool, isUnfenced: Bool) {
+    var h = Harness.cluster()
+    if isNewTerm { h.activate() }
+    h.showQuorum()
+    for id in [Int32(2), 3] {
+      h.kill(id)
+      let response = h.register(id, incarnation: 100 + UInt64(id)) { $0.logDirs = [UUID128(high: 8, low: UInt64(id))] }
+      #expect(response.errorCode == 0)
+      if isUnfenced { h.heartbeat(id) }
+    }
+    #expect(h.image.broker(BrokerID(2))?.mayHaveLostMetadata == false)
+    #expect(h.image.broker(BrokerID(3))?.mayHaveLostMetadata == (isNewTerm || !isUnfenced))
+  }
+
   /// With `min.insync.replicas=1`, the leader may commit alone, but only after the follower has left the ISR.
   @Test(arguments: [false, true]) func losingTheLeadersDiskIsALossIfItLedAlone(ledAlone: Bool) {
     var h = Harness.cluster {

@@ -35,7 +35,6 @@ extension ActiveController {
       if restarts[id]?.incarnation != request.incarnationId {
         restarts[id] = BrokerRestart(
           incarnation: request.incarnationId, disks: departure.disks, memberOf: image.partitionsByMember[id] ?? [])
-        noteDisks(departure.disks, ofVoter: id)
       }
       guard let changes = leaveAtOnce(id, departure, at: now, into: &effects) else {
         response.errorCode = ErrorCode.duplicateBrokerRegistration.rawValue
@@ -47,6 +46,11 @@ extension ActiveController {
       sameLife ? old?.epoch ?? BrokerEpoch.none : BrokerEpoch((nextOffset + Int64(records.count)).rawValue)
     var registration = BrokerRegistration(request, epoch: epoch)
     registration.cordonedLogDirs = old?.cordonedLogDirs
+    if let old, sameLife || old.hasReplacedDisk {
+      registration.hasReplacedDisk = old.hasReplacedDisk
+      registration.mayHaveLostMetadata = old.mayHaveLostMetadata
+    }
+    if !sameLife, restarts[id]?.disks == .lost || restarts[id]?.disks == .stale { noteReplacedDisk(of: &registration) }
     if sameLife, let old {
       (registration.fenced, registration.inControlledShutdown) = (old.fenced, old.inControlledShutdown)
     }
@@ -57,19 +61,20 @@ extension ActiveController {
     sessions[id] = BrokerSession(lastContact: now)
     hungDisks.remove(id)
     response.brokerEpoch = epoch.rawValue
-    if completesReplacedMajority(id) { response.unknownTags.markLoss() }
     return response
   }
 
-  private mutating func noteDisks(_ disks: Departure.Disks, ofVoter id: BrokerID) {
-    guard disks == .lost || disks == .stale, quorum.voters.contains(id), !heardBrokers.contains(id) else { return }
-    if !replacedVoters.contains(id) { replacedVoters.append(id) }
-  }
-
-  /// Such a majority may have committed metadata that this controller lacks, such as a topic, or an ISR without the
-  /// surviving replica. Only one broker is told, and only until its first heartbeat.
-  private func completesReplacedMajority(_ id: BrokerID) -> Bool {
-    !heardBrokers.contains(id) && replacedVoters.firstIndex(of: id) == quorum.voters.count / 2
+  /// If a majority of the voters lost their disks together, they may have committed metadata that the others lack, such
+  /// as a topic, or an ISR without the surviving replica.
+  private mutating func noteReplacedDisk(of broker: inout BrokerRegistration) {
+    guard quorum.voters.contains(broker.id) else { return }
+    broker.hasReplacedDisk = true
+    let precedesTerm = !heardBrokers.contains(broker.id)
+    if precedesTerm { replacedBeforeTerm.insert(broker.id) }
+    let replaced = quorum.voters.count { [own = broker.id] id in
+      id == own || image.broker(id)?.hasReplacedDisk == true || (precedesTerm && replacedBeforeTerm.contains(id))
+    }
+    if replaced > quorum.voters.count / 2 { broker.mayHaveLostMetadata = true }
   }
 
   /// What a restarted broker loses in its partitions. Its logs are trusted only if the request proves that its last

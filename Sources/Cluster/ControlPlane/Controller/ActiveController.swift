@@ -47,8 +47,8 @@ public struct ActiveController: Sendable {
   var restarts: [BrokerID: BrokerRestart] = [:]
   /// The brokers that have sent this controller a heartbeat.
   var heardBrokers: Set<BrokerID> = []
-  /// The voters that got a new disk or an older copy before this controller heard from them, in the order of discovery.
-  var replacedVoters: [BrokerID] = []
+  /// The voters that got a new disk or an older copy before this controller heard from them.
+  var replacedBeforeTerm: Set<BrokerID> = []
   /// In ascending order of `after`.
   var pending: [Pending] = []
   var held = HeldResponses()
@@ -106,6 +106,7 @@ public struct ActiveController: Sendable {
   mutating func start(unreachable: [BrokerID], at now: Instant, into effects: inout [ControllerEffect]) {
     let earlierEnd = image.offset + 1
     beginStartupGrace(at: now)
+    replacedBeforeTerm = Set(image.sortedBrokers.filter(\.hasReplacedDisk).map(\.id))
     if image.features.isEmpty {
       append(configuration.bootstrapFeatures.map { .featureLevel($0.name, $0.level) }, at: now, into: &effects)
     }

@@ -44,6 +44,10 @@ public struct BrokerRegistration: Equatable, Sendable {
   public var inControlledShutdown: Bool
   public var logDirs: [UUID128]
   public var cordonedLogDirs: [UUID128]?
+  /// Whether it is a voter that has not been unfenced since it got a new disk or an older copy.
+  package var hasReplacedDisk: Bool = false
+  /// Whether a majority of the voters got such disks together with it. The broker reports that as a possible loss.
+  package var mayHaveLostMetadata: Bool = false
 
   /// Whether it may lead and join ISRs: it is neither fenced nor shutting down.
   public var isActive: Bool { !fenced && !inControlledShutdown }

@@ -84,7 +84,8 @@ extension MetadataImage {
         SupportedFeature(name: $0.name, minLevel: $0.minSupportedVersion, maxLevel: $0.maxSupportedVersion)
       },
       rack: r.rack, fenced: r.fenced, inControlledShutdown: r.inControlledShutdown, logDirs: r.logDirs,
-      cordonedLogDirs: r.cordonedLogDirs)
+      cordonedLogDirs: r.cordonedLogDirs, hasReplacedDisk: r.unknownTags.marksReplacedDisk,
+      mayHaveLostMetadata: r.unknownTags.marksLoss)
     delta.brokerChanged(id)
   }
 
@@ -98,6 +99,7 @@ extension MetadataImage {
   ) throws(MetadataError) {
     var broker = try registration(id, epoch)
     change(&broker)
+    if !broker.fenced { broker.hasReplacedDisk = false }
     brokers[id] = broker
     delta.brokerChanged(id)
   }

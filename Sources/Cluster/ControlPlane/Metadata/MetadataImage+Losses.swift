@@ -35,18 +35,18 @@ extension MetadataImage {
   }
 }
 
-extension BrokerRegistrationResponse {
-  /// Whether this broker completes a majority of voters that have lost their disks. The broker reports that as a loss.
-  package var mayHaveLostMetadata: Bool { unknownTags.marksLoss }
-}
-
-/// ``PartitionRegistration/mayHaveLostRecords`` in a partition's records. Apache Kafka ignores the field.
+/// Flags in the records of partitions and brokers. Apache Kafka ignores the fields.
 extension UnknownTags {
   private static let lossTag: UInt32 = 10_001
+  private static let replacedDiskTag: UInt32 = 10_002
 
   var marksLoss: Bool { fields.contains { $0.tag == Self.lossTag } }
+  var marksReplacedDisk: Bool { fields.contains { $0.tag == Self.replacedDiskTag } }
 
-  package mutating func markLoss() {
-    fields = (fields + [.init(tag: Self.lossTag, bytes: [])]).sorted { $0.tag < $1.tag }
+  package mutating func markLoss() { mark(Self.lossTag) }
+  mutating func markReplacedDisk() { mark(Self.replacedDiskTag) }
+
+  private mutating func mark(_ tag: UInt32) {
+    fields = (fields + [.init(tag: tag, bytes: [])]).sorted { $0.tag < $1.tag }
   }
 }

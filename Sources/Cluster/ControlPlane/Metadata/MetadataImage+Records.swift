@@ -58,6 +58,8 @@ extension MetadataImage {
     record.inControlledShutdown = broker.inControlledShutdown
     record.logDirs = broker.logDirs
     record.cordonedLogDirs = broker.cordonedLogDirs
+    if broker.mayHaveLostMetadata { record.unknownTags.markLoss() }
+    if broker.hasReplacedDisk { record.unknownTags.markReplacedDisk() }
     record.endPoints = broker.listeners.map { listener in
       var point = RegisterBrokerRecord.BrokerEndpoint()
       point.name = listener.name

@@ -106,10 +106,6 @@ public final class Node: @unchecked Sendable {
     registrar?.refused = { [weak self] in self?.followOrders(isRefused: true) }
     guard let broker else { return }
     broker.lifecycle.refused = { [weak self] in self?.followOrders(isRefused: true) }
-    broker.lifecycle.registered = { [weak broker] response in
-      guard let broker else { return }
-      broker.data.loop.submit { broker.registered(response) }
-    }
     broker.lifecycle.changed = { [quorum, changed] state, epoch in
       changed(state, epoch)
       quorum.hasCaughtUp = state == .running

@@ -62,7 +62,6 @@ final class BrokerLifecycle {
   var changed: ((BrokerState, BrokerEpoch) -> Void)?
   /// Called each time that the active controller does not admit this node.
   var refused: (() -> Void)?
-  var registered: ((BrokerRegistrationResponse) -> Void)?
 
   init(
     _ directory: NodeDirectory, _ controller: ControllerClient, _ metadata: any MetadataSource, incarnation: UUID128,
@@ -138,7 +137,6 @@ final class BrokerLifecycle {
       self.epoch = BrokerEpoch(response.brokerEpoch)
       self.reportLogEndsAgain()
       self.log.info("registered", "broker_epoch=\(self.epoch) incarnation=\(self.incarnation)")
-      self.registered?(response)
       self.changed?(self.state, self.epoch)
       self.move(to: .recovering)
       self.beat()

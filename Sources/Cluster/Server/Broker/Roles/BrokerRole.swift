@@ -11,7 +11,6 @@ import Primitives
 import Quorum
 import Redundancy
 import Secrets
-import Wire
 
 extension MetadataChanges: MetadataSubscriber {}
 
@@ -89,7 +88,7 @@ final class BrokerRole: @unchecked Sendable {
       largeBatches.forget(session.number)
     }
     partitions.metadata.handled = { [weak self] in
-      self?.recordLostMetadata()
+      self?.checkRegistration()
       if let self { self.power?.metadataChanged(self.partitions) }
       self?.handlers.metadataChanged()
       self?.openToClients()
@@ -115,29 +114,28 @@ final class BrokerRole: @unchecked Sendable {
     openToClients()
   }
 
-  /// The controller has now judged this start.
-  func registered(_ response: BrokerRegistrationResponse) {
-    do throws(LogError) { try data.storage.directory.removeRestoredMarker() } catch {
-      data.log.warn("cannot remove the marker of a restore", "error=\"\(error)\"")
-    }
-    guard response.mayHaveLostMetadata else { return }
-    data.log.error("a majority of the voters has new or older disks, so metadata and records may be lost", "")
-    recordMetadataLoss(.election)
-  }
-
-  /// A broker's epoch is the offset of its registration. If that offset was committed before, the controllers have lost
-  /// records, and have continued without them.
-  private func recordLostMetadata() {
+  /// Acts once on this start's registration.
+  private func checkRegistration() {
     let cluster = data.cluster
     guard let committed = committedAtStart, cluster.knowsThisStart, let own = cluster.image.broker(cluster.nodeID)
     else {
       return
     }
     committedAtStart = nil
+    do throws(LogError) { try data.storage.directory.removeRestoredMarker() } catch {
+      data.log.warn("cannot remove the marker of a restore", "error=\"\(error)\"")
+    }
+    // A broker's epoch is the offset of its registration. If that offset was committed before, the controllers have
+    // lost records, and have continued without them.
     let registration = Offset(own.epoch.rawValue)
-    guard registration < committed else { return }
-    data.log.error("the controllers have lost metadata", "committed=\(committed) registration=\(registration)")
-    recordMetadataLoss(.truncated)
+    if registration < committed {
+      data.log.error("the controllers have lost metadata", "committed=\(committed) registration=\(registration)")
+      recordMetadataLoss(.truncated)
+    } else if own.mayHaveLostMetadata {
+      data.log.error(
+        "most controllers have new or older disks, and may have lost metadata", "registration=\(registration)")
+      recordMetadataLoss(.election)
+    }
   }
 
   private func recordMetadataLoss(_ cause: DataLoss.Cause) {

@@ -77,7 +77,7 @@ extension LogDirectory {
 
   /// `rm -r DIRECTORY/*` leaves hidden files. They describe the removed logs, which may be those of another cluster.
   private func removeLeftoversIfEmptied() throws(LogError) {
-    let names = [Self.committedFile, Self.lossFile, Self.powerFile, Self.bootFile, Self.timeFile, Self.restoredFile]
+    let names = [Self.committedFile, Self.lossFile, Self.powerFile, Self.bootFile, Self.timeFile]
     let leftovers = names.filter { fileSystem.exists(path + "/" + $0) }
     guard !leftovers.isEmpty, try partitions().allSatisfy({ $0.state != .live }) else { return }
     for name in leftovers { try removeFile(name) }

@@ -35,7 +35,7 @@ extension LogDirectory {
     let checkpoints = LogDirectory.Checkpoint.allCases.map { $0.rawValue }
     let others = [
       LogDirectory.metaFile, LogDirectory.metaCopy, LogDirectory.bootFile, LogDirectory.cleanShutdownFile,
-      LogDirectory.timeFile, LogDirectory.restoredFile,
+      LogDirectory.timeFile,
     ]
     return Set((checkpoints + others).flatMap { name in [name, "\(name).tmp", "\(name).draft"] })
   }()

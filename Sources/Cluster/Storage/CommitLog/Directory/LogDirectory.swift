@@ -106,7 +106,8 @@ public final class LogDirectory {
 
   package func removeRestoredMarker() throws(LogError) { try removeFile(Self.restoredFile) }
 
-  static let restoredFile = ".restored"
+  /// Beside `quorum-state`, because it replaces the evidence in that file.
+  private static let restoredFile = "__cluster_metadata-0/restored"
 
   // MARK: The machine
 
