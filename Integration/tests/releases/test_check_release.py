@@ -48,7 +48,12 @@ def start(tree, *words):
     (tree.parent / "calls").write_text("")
     variables = {"PATH": "/usr/bin:/bin", "KAFKA_HOME": "kafka", "NOTES": str(tree.parent)}
     line = [tree / "scripts/check-release", *words]
-    return subprocess.Popen(line, cwd=tree, env=variables, stdout=subprocess.PIPE, text=True)
+    # The tests may run under nohup.
+    inherited = signal.signal(signal.SIGHUP, signal.SIG_DFL)
+    try:
+        return subprocess.Popen(line, cwd=tree, env=variables, stdout=subprocess.PIPE, text=True)
+    finally:
+        signal.signal(signal.SIGHUP, inherited)
 
 
 def check(tree, *words):
