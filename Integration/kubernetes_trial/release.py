@@ -11,6 +11,7 @@ from support.paths import ROOT
 from support.services.postgres import PASSWORD, Postgres
 from support.security.tls import FRESH, Authority
 from support.security.tls import run as openssl
+from support.waiting import until
 
 CHART = ROOT / "deploy/helm/streamsocial"
 NAME, NAMESPACE, ZONE = "kafka", "social", "zone-a"
@@ -69,6 +70,22 @@ def helm(action: str, values: Mapping[str, object] | None = None, waits: bool = 
 def wait_for_pods() -> None:
     for owner in (f"statefulset/{NAME}", f"deployment/{NAME}-dashboard", f"deployment/{NAME}-platform"):
         kubectl("rollout", "status", owner, "--timeout", "10m")
+
+
+def delete_pods(selection: str) -> None:
+    """Waits by UID, because kubectl can wait forever for a pod that is recreated with the same name.
+
+    See https://github.com/kubernetes/kubernetes/issues/135562.
+    """
+
+    def uids() -> dict[str, str]:
+        return {f"pod/{pod['metadata']['name']}": pod["metadata"]["uid"] for pod in get("pods")["items"]}
+
+    before = uids()
+    names = kubectl("delete", "pods", selection, "--wait=false", "--output=name").split()
+    assert names, f"there is no pod for {selection}"
+    deleted = {before[name] for name in names}
+    until(lambda: deleted.isdisjoint(uids().values()), 300, "the deleted pods are gone", every=1)
 
 
 def brokers() -> dict[str, str]:

@@ -89,7 +89,7 @@ def delete_a_pod_with_its_volume() -> None:
     pod = f"{NAME}-1"
     volume = release.get("pvc", f"data-{pod}")["spec"]["volumeName"]
     kubectl("delete", "pvc", f"data-{pod}", "--wait=false")
-    kubectl("delete", "pod", pod)
+    release.delete_pods(pod)
     kubectl("wait", "--for=create", f"pod/{pod}", "--timeout=5m")
     kubectl("wait", "--for=condition=Ready", f"pod/{pod}", "--timeout=10m")
     assert release.get("pvc", f"data-{pod}")["spec"]["volumeName"] != volume
@@ -124,7 +124,7 @@ def try_to_lose_replicas() -> None:
 
 
 def delete_all_pods() -> None:
-    kubectl("delete", "pods", "--all")
+    release.delete_pods("--all")
     kubectl("wait", "--for=create", *(f"pod/{NAME}-{index}" for index in range(4)), "--timeout=5m")
     release.wait_for_pods()
 
