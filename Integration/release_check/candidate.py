@@ -44,6 +44,8 @@ class Candidate:
             shutil.rmtree(CLONE)
         if not (CLONE / ".git").exists():
             git("clone", "--quiet", "--shared", "--no-checkout", ROOT, CLONE)
+        # Only one release check runs at a time, so this lock is from one that was killed.
+        (CLONE / ".git/index.lock").unlink(missing_ok=True)
         git("checkout", "--quiet", "--force", "--detach", self.commit, folder=CLONE)
         git("clean", "--quiet", "--force", "-d", folder=CLONE)
 

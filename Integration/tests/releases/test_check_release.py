@@ -96,6 +96,12 @@ def test_a_moved_checkout_gets_a_new_clone(tree):
     assert check(tree.rename(tree.parent / "moved"), "figures", "--again")[:2] == (0, ["benchmark"])
 
 
+def test_a_checkout_that_was_killed_is_repeated(tree):
+    assert check(tree, "figures")[0] == 0
+    (tree / ".build/check-release/candidate/.git/index.lock").touch()
+    assert check(tree, "figures", "--again")[:2] == (0, ["benchmark"])
+
+
 def test_a_change_repeats_only_the_checks_that_depend_on_it(tree):
     chosen = ("kubernetes", "fuzz", "seeds-postgres")
     assert check(tree, *chosen)[0] == 0
