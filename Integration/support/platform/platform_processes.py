@@ -24,9 +24,13 @@ class Gateway(PatientClient):
         self.words += options
         self.start()
 
-    def start(self) -> None:
+    def launch(self) -> None:
+        """Does not wait until the gateway is ready."""
         with open(self.log, "ab") as log:
             self.process = subprocess.Popen(self.words, stdin=subprocess.DEVNULL, stdout=log, stderr=log)
+
+    def start(self) -> None:
+        self.launch()
         until(lambda: self.process.poll() is not None or self.health() == 200, 60, "the gateway is ready", every=0.02)
         assert self.process.poll() is None, self.log.read_text()
 

@@ -118,6 +118,58 @@ def test_reads_fail_until_restored_views_have_caught_up(broker, stack):
     assert not (broker.directory / "platform/timeline-floor").exists()
 
 
+def start_without_brokers(broker, gateway):
+    broker.kill(1)
+    gateway.launch()
+    until(gateway.health, 60, "the gateway listens")
+
+
+def test_restored_views_are_not_served_while_the_brokers_are_down(broker, stack):
+    consumer = own(stack, Consumer("timeline", broker, broker.directory))
+    gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
+    restore_views_from_before_a_block(broker, gateway, consumer)
+    start_without_brokers(broker, gateway)
+    assert texts(gateway) is None
+    broker.start(1)
+    until(lambda: "older than its committed offsets" in gateway.log.read_text(), 60, "the gateway has checked")
+    assert texts(gateway) is None
+    consumer.start()
+    until(lambda: texts(gateway) is not None, 60, "the timeline has caught up")
+    assert texts(gateway) == []
+
+
+def test_current_views_are_served_without_brokers_and_their_copy_after_one_check(broker, stack):
+    folder = broker.directory / "platform"
+    consumer = own(stack, Consumer("timeline", broker, broker.directory))
+    gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
+    block_an_author(gateway)
+    gateway.end()
+    consumer.end()
+    start_without_brokers(broker, gateway)
+    assert texts(gateway) == []
+    gateway.end()
+    shutil.copytree(folder.rename(broker.directory / "original"), folder)
+    gateway.launch()
+    until(gateway.health, 60, "the gateway listens")
+    assert texts(gateway) is None
+    broker.start(1)
+    until(lambda: texts(gateway) == [], 60, "the brokers have confirmed the copy")
+    gateway.end()
+    start_without_brokers(broker, gateway)
+    assert texts(gateway) == []
+
+
+def test_restored_views_without_a_seal_are_noticed_when_the_brokers_return(broker, stack):
+    consumer = own(stack, Consumer("timeline", broker, broker.directory))
+    gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
+    restore_views_from_before_a_block(broker, gateway, consumer)
+    for file in broker.directory.glob("platform/timeline/seal*"):
+        file.unlink()
+    start_without_brokers(broker, gateway)
+    broker.start(1)
+    until(lambda: texts(gateway) is None, 60, "reads fail")
+
+
 def test_the_consumer_of_restored_views_records_how_far_they_had_come(broker, stack):
     """Its next commit destroys the evidence."""
     consumer = own(stack, Consumer("timeline", broker, broker.directory))

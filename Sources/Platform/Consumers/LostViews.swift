@@ -13,6 +13,8 @@ package struct LostViews: Sendable {
 
   private static let timeout: Duration = .seconds(2)
   private static let retryDelay: Duration = .milliseconds(250)
+  /// The floor of a copy, until the brokers have told the real one.
+  private static let unknownOffset: Int64 = .max
 
   package init(servers: String, directory: String) { (self.servers, self.directory) = (servers, directory) }
 
@@ -24,8 +26,12 @@ package struct LostViews: Sendable {
     var complaintIsDue: ContinuousClock.Instant = .now + .seconds(10)
     while !isStopped() {
       do {
-        if !hasFiles(sink) { return try await requireTimelineIfCommitted(sink) }
-        if sink == .timeline { try await updateFloor(say: say) }
+        if !hasFiles(sink) {
+          try await requireTimelineIfCommitted(sink)
+          if sink == .timeline { FolderSeal(in: directory).renew() }
+        } else if sink == .timeline {
+          try await updateFloor(say: say)
+        }
         return
       } catch let error as DatabaseError {
         throw .results(.database(error))
@@ -40,10 +46,33 @@ package struct LostViews: Sendable {
   }
 
   /// The gateway may start before the consumer. It waits only briefly, because it also serves reads without brokers.
-  package func checkBeforeServing(say: (String) -> Void) async {
-    guard hasFiles(.timeline) else { return }
+  /// After that, the returned task continues the check, and reads of a copied folder fail until it has succeeded.
+  package func checkBeforeServing(say: @escaping @Sendable (String) -> Void) async throws(DatabaseError)
+    -> Task<Void, Never>?
+  {
+    guard hasFiles(.timeline) else { return nil }
     let deadline: ContinuousClock.Instant = .now + Self.timeout
-    while (try? await updateFloor(say: say)) == nil, .now < deadline { try? await Task.sleep(for: Self.retryDelay) }
+    while .now < deadline {
+      if (try? await updateFloor(say: say)) != nil { return nil }
+      try? await Task.sleep(for: Self.retryDelay)
+    }
+    if FolderSeal(in: directory).isBroken {
+      try storeUnknownFloor()
+      say("the views were copied or restored; reads fail until the brokers confirm that the timeline is current")
+    }
+    return Task.detached {
+      while !Task.isCancelled, (try? await updateFloor(say: say)) == nil { try? await Task.sleep(for: .seconds(1)) }
+    }
+  }
+
+  private func storeUnknownFloor() throws(DatabaseError) {
+    let floor = TimelineFloor(in: directory)
+    // A known floor may be the only evidence left.
+    var offsets: TimelineFloor.Offsets = try floor.unreached(of: (try? floor.stored()) ?? [:])
+    for partition in try SinkDirectory(directory, .timeline).generations().keys where partition.topic == .userActions {
+      offsets[partition] = offsets[partition] ?? Self.unknownOffset
+    }
+    try floor.store(offsets)
   }
 
   private func hasFiles(_ sink: Sink) -> Bool { (try? SinkDirectory(directory, sink).generations().isEmpty) == false }
@@ -63,13 +92,14 @@ package struct LostViews: Sendable {
     let committed: [TopicPartition: Int64] = try await committedOffsets(of: .timeline) ?? [:]
     let floor = TimelineFloor(in: directory)
     let stored: TimelineFloor.Offsets? = try? floor.stored()
-    var offsets: TimelineFloor.Offsets = stored ?? [:]
+    var offsets: TimelineFloor.Offsets = stored?.filter { $0.value != Self.unknownOffset } ?? [:]
     for (place, offset) in committed where place.topic == SocialTopic.userActions.nameInCluster {
       offsets.merge([PartitionName(.userActions, place.partition.rawValue): offset], uniquingKeysWith: max)
     }
     offsets = try floor.unreached(of: offsets)
     if !offsets.isEmpty { offsets = try floor.unreached(of: try await limitedToLogEnds(offsets)) }
     if offsets != stored { try floor.store(offsets) }
+    FolderSeal(in: directory).renew()
     if !offsets.isEmpty {
       say("the timeline's files are older than its committed offsets; reads fail until it has caught up")
     }

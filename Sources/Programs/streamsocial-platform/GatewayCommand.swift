@@ -54,9 +54,12 @@ enum GatewayCommand {
     let createsTopics = arguments[ConsumerCommand.createTopics]
     let (ends, end) = AsyncStream.makeStream(of: GatewayError?.self)
     let oldConsumers = OldConsumers(servers: servers, directory: directory + "/platform", database: results.database)
+    var viewCheck: Task<Void, Never>?
     if case .files(let path) = results {
-      await LostViews(servers: servers, directory: path).checkBeforeServing { ServiceLog.say("gateway", $0) }
+      let views = LostViews(servers: servers, directory: path)
+      viewCheck = try await views.checkBeforeServing { ServiceLog.say("gateway", $0) }
     }
+    defer { viewCheck?.cancel() }
     let server = try GatewayServer(
       options,
       topics: {
