@@ -4,6 +4,7 @@ import hashlib
 import pathlib
 import shutil
 import subprocess
+import sys
 
 from support.paths import ROOT
 
@@ -16,6 +17,11 @@ REPORT = "Integration/release_check/report.json"
 
 def git(*words: str | pathlib.Path, folder: pathlib.Path = ROOT) -> str:
     return subprocess.check_output(["git", *words], cwd=folder, text=True).strip()
+
+
+def git_in_clone(*words: str) -> str:
+    """Without these options, git would skip a corrupt clone and change the developer's checkout around it."""
+    return git("--git-dir=.git", "--work-tree=.", *words, folder=CLONE)
 
 
 class Candidate:
@@ -38,16 +44,19 @@ class Candidate:
 
     def check_out(self) -> None:
         """Discards all changes in the clone, but keeps its builds."""
-        # The clone shares this repository's objects by their absolute path, which changes if the checkout is moved.
-        alternates = CLONE / ".git/objects/info/alternates"
-        if alternates.exists() and not pathlib.Path(alternates.read_text().strip()).exists():
-            shutil.rmtree(CLONE)
-        if not (CLONE / ".git").exists():
+        try:
+            self.reset_clone()
+        except (FileNotFoundError, subprocess.CalledProcessError):
+            # The clone is missing, git was killed in it, or the repository whose objects it shares has moved.
+            if CLONE.exists():
+                print("The candidate's clone is unusable, and is replaced.", file=sys.stderr)
+                shutil.rmtree(CLONE)
             git("clone", "--quiet", "--shared", "--no-checkout", ROOT, CLONE)
-        # Only one release check runs at a time, so this lock is from one that was killed.
-        (CLONE / ".git/index.lock").unlink(missing_ok=True)
-        git("checkout", "--quiet", "--force", "--detach", self.commit, folder=CLONE)
-        git("clean", "--quiet", "--force", "-d", folder=CLONE)
+            self.reset_clone()
+
+    def reset_clone(self) -> None:
+        git_in_clone("checkout", "--quiet", "--force", "--detach", self.commit)
+        git_in_clone("clean", "--quiet", "--force", "-d")
 
     def is_modified(self) -> bool:
-        return bool(git("diff", "--name-only", self.commit, folder=CLONE))
+        return bool(git_in_clone("diff", "--name-only", self.commit))

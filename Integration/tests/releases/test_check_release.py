@@ -96,10 +96,14 @@ def test_a_moved_checkout_gets_a_new_clone(tree):
     assert check(tree.rename(tree.parent / "moved"), "figures", "--again")[:2] == (0, ["benchmark"])
 
 
-def test_a_checkout_that_was_killed_is_repeated(tree):
+@pytest.mark.parametrize("emptied", ["index.lock", "HEAD.lock", "HEAD"])
+def test_a_clone_in_which_git_was_killed_is_replaced_and_no_edit_is_lost(tree, emptied):
     assert check(tree, "figures")[0] == 0
-    (tree / ".build/check-release/candidate/.git/index.lock").touch()
-    assert check(tree, "figures", "--again")[:2] == (0, ["benchmark"])
+    commit(tree, "newer")
+    (tree / "Package.swift").write_text("edited")
+    (tree / ".build/check-release/candidate/.git" / emptied).write_text("")
+    assert check(tree, "figures")[:2] == (0, ["benchmark"])
+    assert (tree / "Package.swift").read_text() == "edited"
 
 
 def test_a_change_repeats_only_the_checks_that_depend_on_it(tree):
