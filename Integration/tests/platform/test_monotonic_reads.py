@@ -9,6 +9,7 @@ import time
 
 import confluent_kafka
 import pytest
+from confluent_kafka.admin import AdminClient
 
 from support.faults.power import CuttableDisk
 from support.platform.gateway import post
@@ -87,7 +88,25 @@ def test_reads_fail_until_a_corrupt_partition_of_the_timeline_is_rebuilt(broker,
     assert texts(gateway) == []
 
 
-def restore_views_from_before_a_block(broker, gateway, consumer):
+def replace_folder(backup, folder):
+    shutil.rmtree(folder)
+    backup.rename(folder)
+
+
+def replace_databases(backup, folder):
+    """As rsync does, which skips unchanged files."""
+    for file in backup.glob("timeline/*.db*"):
+        shutil.copy2(file, folder / "timeline")
+
+
+def replace_with_unsealed_folder(backup, folder):
+    for file in backup.glob("timeline/seal*"):
+        file.unlink()
+    shutil.rmtree(folder)
+    shutil.copytree(backup, folder)
+
+
+def restore_views_from_before_a_block(broker, gateway, consumer, restore=replace_folder):
     """Leaves both processes stopped."""
     folder, backup = broker.directory / "platform", broker.directory / "backup"
     gateway.post(post(2, "rain"))
@@ -101,8 +120,7 @@ def restore_views_from_before_a_block(broker, gateway, consumer):
     until(lambda: texts(gateway) == [], 60, "the block is in effect")
     gateway.end()
     consumer.end()
-    shutil.rmtree(folder)
-    backup.rename(folder)
+    restore(backup, folder)
 
 
 def test_reads_fail_until_restored_views_have_caught_up(broker, stack):
@@ -124,14 +142,16 @@ def start_without_brokers(broker, gateway):
     until(gateway.health, 60, "the gateway listens")
 
 
-def test_restored_views_are_not_served_while_the_brokers_are_down(broker, stack):
+@pytest.mark.parametrize("restore", [replace_folder, replace_databases, replace_with_unsealed_folder])
+def test_restored_views_are_not_served_while_the_brokers_are_down(broker, stack, restore):
     consumer = own(stack, Consumer("timeline", broker, broker.directory))
     gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
-    restore_views_from_before_a_block(broker, gateway, consumer)
+    restore_views_from_before_a_block(broker, gateway, consumer, restore)
     start_without_brokers(broker, gateway)
     assert texts(gateway) is None
+    assert gateway.ask("GET", "/health/readable")[0] == 503
     broker.start(1)
-    until(lambda: "older than its committed offsets" in gateway.log.read_text(), 60, "the gateway has checked")
+    until(lambda: "older than the log; reads" in gateway.log.read_text(), 60, "the gateway has checked")
     assert texts(gateway) is None
     consumer.start()
     until(lambda: texts(gateway) is not None, 60, "the timeline has caught up")
@@ -159,15 +179,51 @@ def test_current_views_are_served_without_brokers_and_their_copy_after_one_check
     assert texts(gateway) == []
 
 
-def test_restored_views_without_a_seal_are_noticed_when_the_brokers_return(broker, stack):
+def test_older_views_that_are_no_copy_are_noticed_when_the_brokers_return(broker, stack):
     consumer = own(stack, Consumer("timeline", broker, broker.directory))
     gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
-    restore_views_from_before_a_block(broker, gateway, consumer)
-    for file in broker.directory.glob("platform/timeline/seal*"):
-        file.unlink()
+    folder = broker.directory / "platform"
+    gateway.post(post(2, "rain"))
+    until(lambda: texts(gateway) == ["rain"], 60, "the post is shown")
+    gateway.end()
+    consumer.end()
+    shutil.copytree(folder.rename(broker.directory / "original"), folder)
+    gateway.start()
+    consumer.start()
+    gateway.post({"type": "block", "user_id": 1, "target_id": 2})
+    until(lambda: texts(gateway) == [], 60, "the block is in effect")
+    gateway.end()
+    consumer.end()
+    replace_folder(broker.directory / "original", folder)
     start_without_brokers(broker, gateway)
     broker.start(1)
     until(lambda: texts(gateway) is None, 60, "reads fail")
+
+
+def test_restored_views_must_reach_the_end_of_the_log_if_their_offsets_are_gone(broker, stack):
+    consumer = own(stack, Consumer("timeline", broker, broker.directory))
+    gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
+    restore_views_from_before_a_block(broker, gateway, consumer)
+    admin = AdminClient({"bootstrap.servers": broker.bootstrap})
+    until(lambda: not admin.delete_consumer_groups(["timeline"])["timeline"].exception(), 60, "the group is deleted")
+    gateway.start()
+    assert texts(gateway) is None
+    consumer.start()
+    until(lambda: texts(gateway) is not None, 60, "the timeline has caught up")
+    assert texts(gateway) == []
+
+
+def test_a_running_gateway_notices_restored_views(broker, stack):
+    def restore(backup, folder):
+        gateway.start()
+        folder.rename(broker.directory / "newer")
+        backup.rename(folder)
+
+    consumer = own(stack, Consumer("timeline", broker, broker.directory))
+    gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
+    restore_views_from_before_a_block(broker, gateway, consumer, restore)
+    until((broker.directory / "platform/timeline-floor").exists, 30, "the gateway notices")
+    assert texts(gateway) is None
 
 
 def test_the_consumer_of_restored_views_records_how_far_they_had_come(broker, stack):

@@ -1,42 +1,60 @@
 import Libc
 import Sinks
 
-/// Shows, without the brokers, that the timeline's folder is a copy and may therefore be an older state.
+/// Shows, without the brokers, that the timeline's files were copied and may therefore be an older state.
 ///
-/// The seal is an empty file, and a note with its ctime, which no copy can preserve. A `chown` also breaks the seal.
+/// The seal is an empty file, and a note with its ctime, which no copy can preserve. A `chown` also breaks it.
 struct FolderSeal {
-  private let folder: String
+  private let folder: SinkDirectory
   private let path: String
   private let note: FolderNote
 
+  /// How far a write may set a file's ctime and mtime apart.
+  private static let tolerance: Duration = .milliseconds(100)
+
   init(in directory: String) {
-    folder = SinkDirectory(directory, .timeline).path
-    path = folder + "/seal"
+    folder = SinkDirectory(directory, .timeline)
+    path = folder.path + "/seal"
     note = FolderNote(path: path + "-ctime")
   }
 
-  /// False for a folder that was never sealed, such as one of 0.5.
+  /// A missing seal is not broken, because 0.5 wrote none.
   var isBroken: Bool {
-    guard let lines = try? note.lines() else { return true }
-    return !lines.isEmpty && lines != [changeTime]
+    let sealed: Duration? = Self.times(of: path)?.changed
+    return (try? note.lines()) != Self.lines(for: sealed) || hasFile(copiedSince: sealed ?? .zero)
   }
 
   /// Errors are ignored, because a full disk must not stop reads.
   func renew() {
-    SinkDirectory.create(folder)
+    guard isBroken || Self.times(of: path) == nil else { return }
+    SinkDirectory.create(folder.path)
     let descriptor: Int32 = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0o600)
-    if descriptor >= 0 { close(descriptor) }
-    if let changeTime { try? note.write([changeTime]) }
+    guard descriptor >= 0 else { return }
+    futimens(descriptor, nil)
+    close(descriptor)
+    try? note.write(Self.lines(for: Self.times(of: path)?.changed))
   }
 
-  private var changeTime: String? {
+  /// `rsync` skips the unchanged seal, but gives the files that it replaces their old mtime.
+  private func hasFile(copiedSince sealed: Duration) -> Bool {
+    guard let partitions = try? folder.generations() else { return true }
+    let files: [String] = partitions.flatMap { partition, all in all.map { folder.file(partition, generation: $0) } }
+    return files.compactMap(Self.times).contains { $0.changed >= sealed && $0.changed - $0.modified > Self.tolerance }
+  }
+
+  private static func lines(for time: Duration?) -> [String] {
+    time.map { ["\($0.components.seconds) \($0.components.attoseconds)"] } ?? []
+  }
+
+  /// The ctime and the mtime.
+  private static func times(of path: String) -> (changed: Duration, modified: Duration)? {
+    func duration(_ time: timespec) -> Duration { .seconds(time.tv_sec) + .nanoseconds(time.tv_nsec) }
     var status = stat()
     guard stat(path, &status) == 0 else { return nil }
     #if os(Linux)
-      let time = status.st_ctim
+      return (duration(status.st_ctim), duration(status.st_mtim))
     #else
-      let time = status.st_ctimespec
+      return (duration(status.st_ctimespec), duration(status.st_mtimespec))
     #endif
-    return "\(time.tv_sec) \(time.tv_nsec)"
   }
 }

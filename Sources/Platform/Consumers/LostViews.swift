@@ -1,5 +1,6 @@
 import Database
 import KafkaClient
+import Libc
 import Primitives
 import SQLiteResults
 import Sinks
@@ -10,6 +11,8 @@ import Social
 package struct LostViews: Sendable {
   private let servers: String
   private let directory: String
+  private var floor: TimelineFloor { TimelineFloor(in: directory) }
+  private var seal: FolderSeal { FolderSeal(in: directory) }
 
   private static let timeout: Duration = .seconds(2)
   private static let retryDelay: Duration = .milliseconds(250)
@@ -28,7 +31,7 @@ package struct LostViews: Sendable {
       do {
         if !hasFiles(sink) {
           try await requireTimelineIfCommitted(sink)
-          if sink == .timeline { FolderSeal(in: directory).renew() }
+          if sink == .timeline { seal.renew() }
         } else if sink == .timeline {
           try await updateFloor(say: say)
         }
@@ -46,33 +49,54 @@ package struct LostViews: Sendable {
   }
 
   /// The gateway may start before the consumer. It waits only briefly, because it also serves reads without brokers.
-  /// After that, the returned task continues the check, and reads of a copied folder fail until it has succeeded.
+  /// The returned task continues the check, and repeats it whenever the files are replaced.
   package func checkBeforeServing(say: @escaping @Sendable (String) -> Void) async throws(DatabaseError)
-    -> Task<Void, Never>?
+    -> Task<Void, Never>
   {
-    guard hasFiles(.timeline) else { return nil }
     let deadline: ContinuousClock.Instant = .now + Self.timeout
-    while .now < deadline {
-      if (try? await updateFloor(say: say)) != nil { return nil }
-      try? await Task.sleep(for: Self.retryDelay)
+    var isChecked: Bool = !hasFiles(.timeline)
+    while !isChecked, .now < deadline {
+      isChecked = (try? await updateFloor(say: say)) != nil
+      if !isChecked { try? await Task.sleep(for: Self.retryDelay) }
     }
-    if FolderSeal(in: directory).isBroken {
-      try storeUnknownFloor()
-      say("the views were copied or restored; reads fail until the brokers confirm that the timeline is current")
-    }
-    return Task.detached {
-      while !Task.isCancelled, (try? await updateFloor(say: say)) == nil { try? await Task.sleep(for: .seconds(1)) }
+    if !isChecked { try blockReadsOfCopy(say: say) }
+    return Task.detached { [isChecked] in await watch(isChecked: isChecked, say: say) }
+  }
+
+  private func watch(isChecked: Bool, say: (String) -> Void) async {
+    var isChecked: Bool = isChecked
+    while (try? await Task.sleep(for: .seconds(1))) != nil {
+      guard !isChecked || isUnconfirmedCopy, hasFiles(.timeline) else { continue }
+      isChecked = (try? await updateFloor(say: say)) != nil
+      if !isChecked { try? blockReadsOfCopy(say: say) }
     }
   }
 
-  private func storeUnknownFloor() throws(DatabaseError) {
-    let floor = TimelineFloor(in: directory)
+  private var isUnconfirmedCopy: Bool {
+    seal.isBroken || (try? floor.stored())?.values.contains(Self.unknownOffset) == true
+  }
+
+  private func blockReadsOfCopy(say: (String) -> Void) throws(DatabaseError) {
+    guard seal.isBroken else { return }
+    let stored: TimelineFloor.Offsets? = try? floor.stored()
     // A known floor may be the only evidence left.
-    var offsets: TimelineFloor.Offsets = try floor.unreached(of: (try? floor.stored()) ?? [:])
-    for partition in try SinkDirectory(directory, .timeline).generations().keys where partition.topic == .userActions {
-      offsets[partition] = offsets[partition] ?? Self.unknownOffset
-    }
-    try floor.store(offsets)
+    let offsets = try floor.unreached(of: stored ?? [:]).merging(unknownFloor()) { known, _ in known }
+    guard offsets != stored else { return }
+    try whileLocked { () throws(DatabaseError) in try floor.store(offsets) }
+    say("the views were copied or restored; reads fail until the brokers confirm that the timeline is current")
+  }
+
+  private func unknownFloor() throws(DatabaseError) -> TimelineFloor.Offsets {
+    let partitions = try SinkDirectory(directory, .timeline).generations().filter { $0.key.topic == .userActions }
+    return partitions.mapValues { _ in Self.unknownOffset }
+  }
+
+  /// Gateways and consumers replace the floor and the seal through the same temporary files.
+  private func whileLocked(_ body: () throws(DatabaseError) -> Void) throws(DatabaseError) {
+    let descriptor: Int32 = open(SinkDirectory(directory, .timeline).path, O_RDONLY | O_CLOEXEC)
+    defer { if descriptor >= 0 { close(descriptor) } }
+    while descriptor >= 0, flock(descriptor, LOCK_EX) != 0, errno == EINTR {}
+    try body()
   }
 
   private func hasFiles(_ sink: Sink) -> Bool { (try? SinkDirectory(directory, sink).generations().isEmpty) == false }
@@ -90,18 +114,23 @@ package struct LostViews: Sendable {
   private func updateFloor(say: (String) -> Void) async throws {
     // First, because a running consumer commits only what its files have, and only after it has stored the floor.
     let committed: [TopicPartition: Int64] = try await committedOffsets(of: .timeline) ?? [:]
-    let floor = TimelineFloor(in: directory)
+    let isCopy: Bool = isUnconfirmedCopy
     let stored: TimelineFloor.Offsets? = try? floor.stored()
     var offsets: TimelineFloor.Offsets = stored?.filter { $0.value != Self.unknownOffset } ?? [:]
-    for (place, offset) in committed where place.topic == SocialTopic.userActions.nameInCluster {
+    for (place, offset) in committed where place.topic == SocialTopic.userActions.nameInCluster && offset >= 0 {
       offsets.merge([PartitionName(.userActions, place.partition.rawValue): offset], uniquingKeysWith: max)
     }
+    // If its offsets have expired or are hidden, a copy must reach the end of the log.
+    if isCopy { try offsets.merge(unknownFloor()) { known, _ in known } }
     offsets = try floor.unreached(of: offsets)
     if !offsets.isEmpty { offsets = try floor.unreached(of: try await limitedToLogEnds(offsets)) }
-    if offsets != stored { try floor.store(offsets) }
-    FolderSeal(in: directory).renew()
-    if !offsets.isEmpty {
-      say("the timeline's files are older than its committed offsets; reads fail until it has caught up")
+    try whileLocked { () throws(DatabaseError) in
+      if offsets != stored { try floor.store(offsets) }
+      // A copy that has arrived during this check needs its own.
+      if isCopy || !seal.isBroken { seal.renew() }
+    }
+    if !offsets.isEmpty, offsets != stored {
+      say("the timeline's files are older than the log; reads fail until it has caught up")
     }
   }
 

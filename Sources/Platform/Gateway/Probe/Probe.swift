@@ -33,6 +33,7 @@ final class Probe {
   private let say: @Sendable (String) -> Void
   private var timer: (any Timer)?
   private var isReading = false
+  private var hasReadTimeline = false
   private var isBuildingTimeline: Bool = false
   private var asides = AsideWatch()
   private var errors: [Sink: Int] = [:]
@@ -48,7 +49,8 @@ final class Probe {
 
   /// Whether the gateway can answer reads, for load balancers.
   var isReadable: Bool {
-    (database?.isReadable ?? !isBuildingTimeline) && Sink.allCases.allSatisfy { core.results(of: $0).isReadable }
+    (database?.isReadable ?? (hasReadTimeline && !isBuildingTimeline))
+      && Sink.allCases.allSatisfy { core.results(of: $0).isReadable }
   }
 
   /// `name` tells the gateway from others.
@@ -132,6 +134,7 @@ final class Probe {
   private func take(_ reading: Reading) {
     let sink = reading.sink
     errors[sink] = reading.errors
+    if sink == .timeline, reading.progress != nil { hasReadTimeline = true }
     core.read(sink, reading.progress, behind: reading.progress.flatMap { answers.behind(sink, $0) })
     guard let progress = reading.progress else { return }
     let wasQuiet = asides.recent(at: core.seconds) == nil
