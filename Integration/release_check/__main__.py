@@ -22,7 +22,7 @@ import sys
 from support.measurement.report import table
 
 from . import plan, runner
-from .candidate import FOLDER, REPORT, Candidate
+from .candidate import FOLDER, REPORT, Candidate, git
 from .report import FAILED, NOT_RUN, PASSED, Report
 
 
@@ -111,6 +111,9 @@ def run_checks(options: argparse.Namespace, report: Report) -> int:
 def main() -> int:
     parser = command_line()
     options = parser.parse_args()
+    # In a git hook, these would direct commands for the candidate's clone at the developer's index.
+    for name in git("rev-parse", "--local-env-vars").split():
+        os.environ.pop(name, None)
     try:
         previous = options.previous and plan.PreviousRelease.read(options.previous)
     except OSError as error:

@@ -106,6 +106,14 @@ def test_a_clone_in_which_git_was_killed_is_replaced_and_no_edit_is_lost(tree, e
     assert (tree / "Package.swift").read_text() == "edited"
 
 
+def test_in_a_git_hook_the_staged_changes_stay(tree):
+    (tree / "Package.swift").write_text("staged")
+    subprocess.run(["git", "add", "Package.swift"], cwd=tree, check=True)
+    variables = {"PATH": "/usr/bin:/bin", "NOTES": str(tree.parent), "GIT_INDEX_FILE": str(tree / ".git/index")}
+    subprocess.run([tree / "scripts/check-release", "figures"], cwd=tree, env=variables, check=True)
+    assert subprocess.check_output(["git", "show", ":Package.swift"], cwd=tree) == b"staged"
+
+
 def test_a_change_repeats_only_the_checks_that_depend_on_it(tree):
     chosen = ("kubernetes", "fuzz", "seeds-postgres")
     assert check(tree, *chosen)[0] == 0
