@@ -103,7 +103,7 @@ def replace_with_unsealed_folder(backup, folder):
     for file in backup.glob("timeline/seal*"):
         file.unlink()
     shutil.rmtree(folder)
-    shutil.copytree(backup, folder)
+    shutil.copytree(backup, folder, copy_function=shutil.copy)
 
 
 def restore_views_from_before_a_block(broker, gateway, consumer, restore=replace_folder):
@@ -142,7 +142,7 @@ def start_without_brokers(broker, gateway):
     until(gateway.health, 60, "the gateway listens")
 
 
-@pytest.mark.parametrize("restore", [replace_folder, replace_databases, replace_with_unsealed_folder])
+@pytest.mark.parametrize("restore", [replace_folder, replace_databases])
 def test_restored_views_are_not_served_while_the_brokers_are_down(broker, stack, restore):
     consumer = own(stack, Consumer("timeline", broker, broker.directory))
     gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
@@ -173,8 +173,10 @@ def test_current_views_are_served_without_brokers_and_their_copy_after_one_check
     until(gateway.health, 60, "the gateway listens")
     assert texts(gateway) is None
     broker.start(1)
-    until(lambda: texts(gateway) == [], 60, "the brokers have confirmed the copy")
+    consumer.start()
+    until(lambda: texts(gateway) == [], 60, "the copy has reached the end of the log")
     gateway.end()
+    consumer.end()
     start_without_brokers(broker, gateway)
     assert texts(gateway) == []
 
@@ -200,12 +202,27 @@ def test_older_views_that_are_no_copy_are_noticed_when_the_brokers_return(broker
     until(lambda: texts(gateway) is None, 60, "reads fail")
 
 
-def test_restored_views_must_reach_the_end_of_the_log_if_their_offsets_are_gone(broker, stack):
+def delete_offsets(admin):
+    return admin.delete_consumer_groups(["timeline"])["timeline"]
+
+
+def reset_offsets(admin):
+    partitions = admin.list_topics("user-actions", timeout=30).topics["user-actions"].partitions
+    offsets = [confluent_kafka.TopicPartition("user-actions", partition, 0) for partition in partitions]
+    group = confluent_kafka.ConsumerGroupTopicPartitions("timeline", offsets)
+    return admin.alter_consumer_group_offsets([group])["timeline"]
+
+
+@pytest.mark.parametrize(
+    ("restore", "forget"), [(replace_folder, reset_offsets), (replace_with_unsealed_folder, delete_offsets)]
+)
+def test_restored_views_must_reach_the_end_of_the_log(broker, stack, restore, forget):
     consumer = own(stack, Consumer("timeline", broker, broker.directory))
     gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
-    restore_views_from_before_a_block(broker, gateway, consumer)
+    restore_views_from_before_a_block(broker, gateway, consumer, restore)
     admin = AdminClient({"bootstrap.servers": broker.bootstrap})
-    until(lambda: not admin.delete_consumer_groups(["timeline"])["timeline"].exception(), 60, "the group is deleted")
+    until(lambda: not admin.describe_consumer_groups(["timeline"])["timeline"].result().members, 60, "it is empty")
+    forget(admin).result()
     gateway.start()
     assert texts(gateway) is None
     consumer.start()

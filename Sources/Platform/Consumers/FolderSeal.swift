@@ -18,7 +18,9 @@ struct FolderSeal {
     note = FolderNote(path: path + "-ctime")
   }
 
-  /// A missing seal is not broken, because 0.5 wrote none.
+  /// 0.5 wrote no seal.
+  var isMissing: Bool { Self.times(of: path) == nil }
+
   var isBroken: Bool {
     let sealed: Duration? = Self.times(of: path)?.changed
     return (try? note.lines()) != Self.lines(for: sealed) || hasFile(copiedSince: sealed ?? .zero)
@@ -26,11 +28,11 @@ struct FolderSeal {
 
   /// Errors are ignored, because a full disk must not stop reads.
   func renew() {
-    guard isBroken || Self.times(of: path) == nil else { return }
+    guard isBroken || isMissing else { return }
     SinkDirectory.create(folder.path)
+    unlink(path)
     let descriptor: Int32 = open(path, O_RDONLY | O_CREAT | O_CLOEXEC, 0o600)
     guard descriptor >= 0 else { return }
-    futimens(descriptor, nil)
     close(descriptor)
     try? note.write(Self.lines(for: Self.times(of: path)?.changed))
   }

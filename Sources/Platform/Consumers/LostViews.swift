@@ -16,7 +16,7 @@ package struct LostViews: Sendable {
 
   private static let timeout: Duration = .seconds(2)
   private static let retryDelay: Duration = .milliseconds(250)
-  /// The floor of a copy, until the brokers have told the real one.
+  /// The floor of a copy, until the end of the log is known.
   private static let unknownOffset: Int64 = .max
 
   package init(servers: String, directory: String) { (self.servers, self.directory) = (servers, directory) }
@@ -31,7 +31,7 @@ package struct LostViews: Sendable {
       do {
         if !hasFiles(sink) {
           try await requireTimelineIfCommitted(sink)
-          if sink == .timeline { seal.renew() }
+          if sink == .timeline { try whileLocked { seal.renew() } }
         } else if sink == .timeline {
           try await updateFloor(say: say)
         }
@@ -77,11 +77,10 @@ package struct LostViews: Sendable {
   }
 
   private func blockReadsOfCopy(say: (String) -> Void) throws(DatabaseError) {
-    guard seal.isBroken else { return }
-    let stored: TimelineFloor.Offsets? = try? floor.stored()
-    // A known floor may be the only evidence left.
-    let offsets = try floor.unreached(of: stored ?? [:]).merging(unknownFloor()) { known, _ in known }
-    guard offsets != stored else { return }
+    // The files of older releases have no seal, and must still open without a cluster.
+    guard seal.isBroken, !seal.isMissing else { return }
+    let offsets: TimelineFloor.Offsets = try unknownFloor()
+    guard offsets != (try? floor.stored()) else { return }
     try whileLocked { () throws(DatabaseError) in try floor.store(offsets) }
     say("the views were copied or restored; reads fail until the brokers confirm that the timeline is current")
   }
@@ -116,12 +115,16 @@ package struct LostViews: Sendable {
     let committed: [TopicPartition: Int64] = try await committedOffsets(of: .timeline) ?? [:]
     let isCopy: Bool = isUnconfirmedCopy
     let stored: TimelineFloor.Offsets? = try? floor.stored()
-    var offsets: TimelineFloor.Offsets = stored?.filter { $0.value != Self.unknownOffset } ?? [:]
+    var offsets: TimelineFloor.Offsets = stored ?? [:]
     for (place, offset) in committed where place.topic == SocialTopic.userActions.nameInCluster && offset >= 0 {
       offsets.merge([PartitionName(.userActions, place.partition.rawValue): offset], uniquingKeysWith: max)
     }
-    // If its offsets have expired or are hidden, a copy must reach the end of the log.
-    if isCopy { try offsets.merge(unknownFloor()) { known, _ in known } }
+    // A copy must reach the end of the log, because committed offsets lag, expire and can be reset.
+    if isCopy {
+      offsets = try unknownFloor()
+    } else if seal.isMissing {
+      try offsets.merge(unknownFloor()) { known, _ in known }
+    }
     offsets = try floor.unreached(of: offsets)
     if !offsets.isEmpty { offsets = try floor.unreached(of: try await limitedToLogEnds(offsets)) }
     try whileLocked { () throws(DatabaseError) in
