@@ -41,11 +41,15 @@ class Machine:
         self.has(name, f'echo "{name} $*"; [[ "$*" != *install* ]] || {mark}')
 
     def setup(self, as_root=True):
-        words = [shutil.which("bash"), ROOT / "scripts" / "setup"]
+        script = ROOT / "scripts" / "setup"
+        switch_user = []
         if not as_root:
-            # The script runs without rights. So everybody must be able to write to the folder.
+            # The unprivileged user writes to the folder, and cannot read a checkout below /root.
             self.folder.chmod(0o777)
-            words = [shutil.which("setpriv"), "--reuid=65534", "--regid=65534", "--clear-groups", *words]
+            script = shutil.copyfile(script, self.folder / "setup")
+            script.chmod(0o644)
+            switch_user = [shutil.which("setpriv"), "--reuid=65534", "--regid=65534", "--clear-groups"]
+        words = [*switch_user, shutil.which("bash"), script]
         return subprocess.run(words, capture_output=True, text=True, env={"PATH": str(self.folder)}, timeout=60)
 
 
