@@ -18,6 +18,7 @@ from support.api import API
 from support.platform.gateway import new_id
 from support.paths import PROGRAM, ROOT
 from support.platform.patient_client import PatientClient
+from support.platform.platform_processes import Gateway
 from support.ports import free_port
 from support.services.postgres import PASSWORD, Machine, Postgres, address
 from support.platform.stream import Stream
@@ -469,10 +470,12 @@ def without_probes(values):
     return "".join(line for line in values.splitlines(keepends=True) if json.loads(line)["type"] != "probe")
 
 
-def test_repartition_outlasts_the_broker_that_it_was_given(start_cluster, tmp_path):
+def test_repartition_outlasts_the_broker_that_it_was_given(start_cluster, tmp_path, request):
     whole = start_cluster()
     for name in ("user-actions", "content-interactions", "system-events"):
         whole.create_topic(f"early.{name}", partitions=1)
+    # The copy exits after 12 s without a record. The gateway's probes keep it running during a slow restart.
+    request.addfinalizer(Gateway(whole.bootstrap, tmp_path, "--topic-prefix", "early.").kill)
     words = [PROGRAM, "repartition", "--partitions", "2", "--topic-prefix", "early.", "--to-prefix", "late."]
     words += ["-b", "{}:{}".format(*whole.address(1)), "--data-dir", tmp_path]
     event = json.dumps({"id": new_id(), "type": "post", "user_id": 7, "text": "after the restart"}) + "\n"
