@@ -6,7 +6,7 @@ extension Migration {
   static func upgradeModeration(_ connection: Connection) throws(DatabaseError) {
     let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('bond', '\(ModerationUpgrade.marker)')"
     guard try connection.integer(count) == 1 else { return }
-    let writer = try Connection(path: connection.path, .write)
+    let writer = try Connection(path: connection.path, .update)
     try writer.transaction { () throws(DatabaseError) in
       guard try writer.integer(count) == 1 else { return }
       try writer.execute(ModerationUpgrade.definitions(\.sqliteSchema))

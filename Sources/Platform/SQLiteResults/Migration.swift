@@ -36,7 +36,7 @@ struct Migration {
   {
     let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('\(table)', '\(marker)')"
     guard try connection.integer(count) == 1 else { return }
-    let writer = try Connection(path: connection.path, .write)
+    let writer = try Connection(path: connection.path, .update)
     try writer.transaction { () throws(DatabaseError) in
       if try writer.integer(count) == 1 { try writer.execute(script) }
     }
@@ -46,7 +46,7 @@ struct Migration {
   private static func addLooks(_ connection: Connection) throws(DatabaseError) {
     let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('former', '\(LookTable.marker)')"
     guard try connection.integer(count) == 1 else { return }
-    let writer = try Connection(path: connection.path, .write)
+    let writer = try Connection(path: connection.path, .update)
     try writer.transaction { () throws(DatabaseError) in
       guard try writer.integer(count) == 1 else { return }
       if try writer.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'look'") == 0 {
@@ -63,7 +63,7 @@ struct Migration {
   private static func addBarriers(_ connection: Connection) throws(DatabaseError) {
     let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('bond', 'barrier')"
     guard try connection.integer(count) == 1 else { return }
-    let writer = try Connection(path: connection.path, .write)
+    let writer = try Connection(path: connection.path, .update)
     try writer.transaction { () throws(DatabaseError) in
       guard try writer.integer(count) == 1 else { return }
       try writer.execute(TimelineTables.upgrade(\.sqliteSchema))

@@ -10,19 +10,30 @@ extension PartitionContents {
   public init?(_ sink: Sink, _ partition: PartitionName, in directory: String, spill: Spill? = nil)
     throws(DatabaseError)
   {
-    let folder = SinkDirectory(directory, sink)
-    for generation in try folder.generations(of: partition) {
+    guard let file = try Self.servedFile(of: partition, in: SinkDirectory(directory, sink)) else { return nil }
+    try self.init(file.connection, sink, spill)
+  }
+
+  /// A rebuild may finish at any moment, and then deletes the older generations.
+  private static func servedFile(of partition: PartitionName, in folder: SinkDirectory) throws(DatabaseError)
+    -> ResultFile?
+  {
+    let generations: [Int] = try folder.generations(of: partition)
+    for generation in generations {
       guard let file = try? ResultFile(folder, partition, generation: generation),
         (try? file.prepare(in: folder)) != nil
       else { continue }
-      if sink == .searchIndex {
-        let writer = try Connection(path: folder.file(partition, generation: generation), .write)
-        try writer.execute("INSERT INTO search(search, rank) VALUES ('integrity-check', 1)")
+      do throws(DatabaseError) {
+        if folder.sink == .searchIndex {
+          let writer = try Connection(path: file.connection.path, .update)
+          try writer.execute("INSERT INTO search(search, rank) VALUES ('integrity-check', 1)")
+        }
+        return file
+      } catch {
+        if try folder.generations(of: partition).contains(generation) { throw error }
       }
-      try self.init(file.connection, sink, spill)
-      return
     }
-    return nil
+    return try folder.generations(of: partition) == generations ? nil : servedFile(of: partition, in: folder)
   }
 
   private init?(_ connection: Connection, _ sink: Sink, _ spill: Spill?) throws(DatabaseError) {

@@ -36,7 +36,7 @@ final class ResultFile {
   func prepare(in folder: SinkDirectory) throws(DatabaseError) {
     if try Migration.isNeeded(connection) {
       // The consumer may be dead, or wait for its cluster.
-      try Migration.run(on: Connection(path: connection.path, .write), folder.sink, partition, folder)
+      try Migration.run(on: Connection(path: connection.path, .update), folder.sink, partition, folder)
     }
     try Migration.addTables(connection)
     if folder.sink == .searchIndex { try connection.execute(FileSearch.vocabulary) }

@@ -6,6 +6,7 @@ import Results
 import SQLiteResults
 import Sinks
 import Social
+import Synchronization
 import Testing
 
 private let partition = PartitionName(.userActions, 0)
@@ -92,6 +93,25 @@ private func found(_ folder: TemporaryFolder) throws -> Int {
   #expect(
     try FileManager.default.contentsOfDirectory(atPath: folder.path + "/search-index").sorted().first
       == "user-actions-0.2.db")
+}
+
+@Test func contentsAreFoundWhileRebuildsDeleteOldGenerations() throws {
+  let folder = TemporaryFolder()
+  let (directory, rebuilds) = (folder.path, 300)
+  #expect(try claim(folder, log: 0..<1).apply([post(0)]) == .applied)
+  let isFinished = Atomic(false)
+  let writer = Thread {
+    for _ in 0..<rebuilds {
+      _ = try? PartitionFile.claim(.searchIndex, of: partition, counts: one, log: 0..<1, in: directory, rebuild: true)
+        .apply([post(0)])
+    }
+    isFinished.store(true, ordering: .relaxed)
+  }
+  writer.start()
+  while !isFinished.load(ordering: .relaxed) {
+    #expect(throws: Never.self) { try #require(try PartitionContents(.searchIndex, partition, in: directory)) }
+  }
+  #expect(try claim(folder, log: 0..<1).connection.path.hasSuffix(".\(rebuilds + 1).db"))
 }
 
 /// Goal: neither a producer's timestamp nor a damaged number can end a process that computes with it. Method: the most
