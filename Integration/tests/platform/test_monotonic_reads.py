@@ -100,20 +100,33 @@ def replace_databases(backup, folder):
 
 
 def replace_with_unsealed_folder(backup, folder):
-    for file in backup.glob("timeline/seal*"):
+    """As 0.5 wrote it."""
+    for file in [*backup.glob("timeline/seal*"), *backup.glob("timeline/shutdown-offsets")]:
         file.unlink()
     shutil.rmtree(folder)
     shutil.copytree(backup, folder, copy_function=shutil.copy)
 
 
-def restore_views_from_before_a_block(broker, gateway, consumer, restore=replace_folder):
+def overwrite_databases(backup, folder):
+    """As plain cp does."""
+    for file in folder.glob("timeline/*.db-*"):
+        file.unlink()
+    for file in backup.glob("timeline/*.db*"):
+        shutil.copyfile(file, folder / "timeline" / file.name)
+
+
+def keep_original(folder, backup):
+    shutil.copytree(folder.rename(backup), folder)
+
+
+def restore_views_from_before_a_block(broker, gateway, consumer, restore=replace_folder, back_up=shutil.copytree):
     """Leaves both processes stopped."""
     folder, backup = broker.directory / "platform", broker.directory / "backup"
     gateway.post(post(2, "rain"))
     until(lambda: texts(gateway) == ["rain"], 60, "the post is shown")
     gateway.end()
     consumer.end()
-    shutil.copytree(folder, backup)
+    back_up(folder, backup)
     gateway.start()
     consumer.start()
     gateway.post({"type": "block", "user_id": 1, "target_id": 2})
@@ -142,11 +155,19 @@ def start_without_brokers(broker, gateway):
     until(gateway.health, 60, "the gateway listens")
 
 
-@pytest.mark.parametrize("restore", [replace_folder, replace_databases])
-def test_restored_views_are_not_served_while_the_brokers_are_down(broker, stack, restore):
+@pytest.mark.parametrize(
+    ("back_up", "restore"),
+    [
+        (shutil.copytree, replace_folder),
+        (shutil.copytree, replace_databases),
+        (shutil.copytree, overwrite_databases),
+        (keep_original, replace_folder),
+    ],
+)
+def test_restored_views_are_not_served_while_the_brokers_are_down(broker, stack, back_up, restore):
     consumer = own(stack, Consumer("timeline", broker, broker.directory))
     gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
-    restore_views_from_before_a_block(broker, gateway, consumer, restore)
+    restore_views_from_before_a_block(broker, gateway, consumer, restore, back_up)
     start_without_brokers(broker, gateway)
     assert texts(gateway) is None
     assert gateway.ask("GET", "/health/readable")[0] == 503
@@ -181,25 +202,66 @@ def test_current_views_are_served_without_brokers_and_their_copy_after_one_check
     assert texts(gateway) == []
 
 
-def test_older_views_that_are_no_copy_are_noticed_when_the_brokers_return(broker, stack):
+def test_a_backup_of_release_0_5_is_reported_as_stale_and_refused_when_the_brokers_return(broker, stack):
     consumer = own(stack, Consumer("timeline", broker, broker.directory))
     gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
-    folder = broker.directory / "platform"
-    gateway.post(post(2, "rain"))
-    until(lambda: texts(gateway) == ["rain"], 60, "the post is shown")
-    gateway.end()
-    consumer.end()
-    shutil.copytree(folder.rename(broker.directory / "original"), folder)
-    gateway.start()
-    consumer.start()
-    gateway.post({"type": "block", "user_id": 1, "target_id": 2})
-    until(lambda: texts(gateway) == [], 60, "the block is in effect")
-    gateway.end()
-    consumer.end()
-    replace_folder(broker.directory / "original", folder)
+    restore_views_from_before_a_block(broker, gateway, consumer, replace_with_unsealed_folder)
     start_without_brokers(broker, gateway)
+    assert gateway.get("/v1/users/2/posts")["behind_ms"] != 0
+    assert gateway.ask("GET", "/health/ready")[0] == 503
     broker.start(1)
     until(lambda: texts(gateway) is None, 60, "reads fail")
+
+
+def truncate_log(broker):
+    admin = AdminClient({"bootstrap.servers": broker.bootstrap})
+    partitions = admin.list_topics("user-actions", timeout=30).topics["user-actions"].partitions
+    ends = [confluent_kafka.TopicPartition("user-actions", number, confluent_kafka.OFFSET_END) for number in partitions]
+    for answer in admin.delete_records(ends).values():
+        answer.result(30)
+
+
+def refuses_the_gap_until_it_is_accepted(gateway, consumer):
+    consumer.start()
+    until(lambda: "once with --partial-log" in consumer.text(), 60, "the consumer refuses the gap")
+    gateway.start()
+    assert texts(gateway) is None
+    consumer.end()
+    consumer.words.append("--partial-log")
+    consumer.start()
+    until(lambda: texts(gateway) is not None, 60, "the gap is accepted")
+    consumer.end()
+    consumer.words.pop()
+    consumer.start()
+    gateway.post(post(1, "sun"))
+    until(lambda: texts(gateway, "users/1/posts") == ["sun"], 60, "the option was needed only once")
+
+
+@pytest.mark.parametrize("restore", [replace_folder, lambda _, folder: shutil.rmtree(folder)], ids=["older", "lost"])
+def test_views_do_not_skip_a_block_that_the_log_has_lost(broker, stack, restore):
+    consumer = own(stack, Consumer("timeline", broker, broker.directory))
+    gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
+    restore_views_from_before_a_block(broker, gateway, consumer, restore)
+    truncate_log(broker)
+    refuses_the_gap_until_it_is_accepted(gateway, consumer)
+
+
+def test_a_restored_database_does_not_skip_a_block_that_the_log_has_lost(broker, stack, monkeypatch):
+    server = stack.enter_context(contextlib.closing(Postgres(free_port())))
+    monkeypatch.setenv("STREAMSOCIAL_DATABASE", address(server.port))
+    consumer = own(stack, Consumer("timeline", broker, broker.directory))
+    gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
+
+    def back_up(*_):
+        server.sql("CREATE DATABASE restored TEMPLATE social OWNER social", database="postgres")
+
+    def restore(*_):
+        server.sql("DROP DATABASE social", database="postgres")
+        server.sql("ALTER DATABASE restored RENAME TO social", database="postgres")
+
+    restore_views_from_before_a_block(broker, gateway, consumer, restore, back_up)
+    truncate_log(broker)
+    refuses_the_gap_until_it_is_accepted(gateway, consumer)
 
 
 def delete_offsets(admin):
@@ -214,7 +276,12 @@ def reset_offsets(admin):
 
 
 @pytest.mark.parametrize(
-    ("restore", "forget"), [(replace_folder, reset_offsets), (replace_with_unsealed_folder, delete_offsets)]
+    ("restore", "forget"),
+    [
+        (replace_folder, reset_offsets),
+        (replace_with_unsealed_folder, delete_offsets),
+        (replace_with_unsealed_folder, reset_offsets),
+    ],
 )
 def test_restored_views_must_reach_the_end_of_the_log(broker, stack, restore, forget):
     consumer = own(stack, Consumer("timeline", broker, broker.directory))

@@ -22,7 +22,7 @@ public struct ConsumerProcess: Sendable {
   public var createsTopics: Bool
   /// Nil if the results are files in `directory`.
   public var database: PostgresStore?
-  /// Whether new results in the database may begin with a log that has lost its first records.
+  /// Whether the results may do without records that the log has lost.
   public var acceptsPartialLog = false
   /// Nil keeps notifications forever. The other sinks ignore it.
   package var notificationRetentionDays: Int?
@@ -72,8 +72,10 @@ public struct ConsumerProcess: Sendable {
       let generations = GenerationConsumers(self, database, counts, name: name, mark, training, say: say)
       return try await generations.run(until: isStopped)
     }
-    try await LostViews(servers: bootstrapServers, directory: directory).checkBeforeConsuming(sink, say: say, until: isStopped)
+    let views = LostViews(servers: bootstrapServers, directory: directory)
+    try await views.checkBeforeConsuming(sink, say: say, until: isStopped)
     if isStopped() { return }
+    defer { if sink == .timeline { views.recordShutdown() } }
     if sink == .timeline, instance == 1 { ErasureUpgrade(directory: directory).start(say: say) }
     await DeferredRebuild(sink, in: directory).beginIfOrdered(on: bootstrapServers, say: say)
     let membership = Membership(
@@ -122,12 +124,14 @@ public struct ConsumerProcess: Sendable {
     guard let database, let generation = membership.generation else {
       let writer = FileWriter(sink, counts: membership.counts, directory: directory)
       writer.retention = retention
+      writer.refusesGaps = !acceptsPartialLog
       writer.timelineRequirement = TimelineRequirement(in: directory)
       return writer
     }
     do throws(DatabaseError) {
       let writer = try PostgresWriter(generation, in: database)
       writer.retention = retention
+      writer.refusesGaps = !acceptsPartialLog
       return writer
     } catch { throw .results(.database(error)) }
   }

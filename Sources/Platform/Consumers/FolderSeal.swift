@@ -37,11 +37,14 @@ struct FolderSeal {
     try? note.write(Self.lines(for: Self.times(of: path)?.changed))
   }
 
-  /// `rsync` skips the unchanged seal, but gives the files that it replaces their old mtime.
+  /// `rsync` skips the unchanged seal, but gives the files that it replaces their old mtime. A folder that was moved
+  /// also has a newer ctime than mtime.
   private func hasFile(copiedSince sealed: Duration) -> Bool {
     guard let partitions = try? folder.generations() else { return true }
     let files: [String] = partitions.flatMap { partition, all in all.map { folder.file(partition, generation: $0) } }
-    return files.compactMap(Self.times).contains { $0.changed >= sealed && $0.changed - $0.modified > Self.tolerance }
+    return (files + [folder.path, folder.directory]).compactMap(Self.times).contains {
+      $0.changed >= sealed && $0.changed - $0.modified > Self.tolerance
+    }
   }
 
   private static func lines(for time: Duration?) -> [String] {

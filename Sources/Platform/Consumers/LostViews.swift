@@ -13,6 +13,8 @@ package struct LostViews: Sendable {
   private let directory: String
   private var floor: TimelineFloor { TimelineFloor(in: directory) }
   private var seal: FolderSeal { FolderSeal(in: directory) }
+  /// The offsets at the consumer's last shutdown. They reveal older databases that were written over the files.
+  private var shutdown: TimelineFloor { TimelineFloor(in: directory, name: "timeline/shutdown-offsets") }
 
   private static let timeout: Duration = .seconds(2)
   private static let retryDelay: Duration = .milliseconds(250)
@@ -48,6 +50,15 @@ package struct LostViews: Sendable {
     }
   }
 
+  /// Errors are ignored, because the committed offsets say the same once the brokers respond.
+  func recordShutdown() {
+    // Files that were replaced while the consumer ran must not erase the evidence.
+    guard !isRolledBack else { return }
+    try? whileLocked { () throws(DatabaseError) in
+      try shutdown.store(try floor.positions { $0.topic == .userActions })
+    }
+  }
+
   /// The gateway may start before the consumer. It waits only briefly, because it also serves reads without brokers.
   /// The returned task continues the check, and repeats it whenever the files are replaced.
   package func checkBeforeServing(say: @escaping @Sendable (String) -> Void) async throws(DatabaseError)
@@ -76,9 +87,12 @@ package struct LostViews: Sendable {
     seal.isBroken || (try? floor.stored())?.values.contains(Self.unknownOffset) == true
   }
 
+  /// It opens all files, so it is not asked every second.
+  private var isRolledBack: Bool { (try? shutdown.unreached(of: shutdown.stored()).isEmpty) != true }
+
   private func blockReadsOfCopy(say: (String) -> Void) throws(DatabaseError) {
     // The files of older releases have no seal, and must still open without a cluster.
-    guard seal.isBroken, !seal.isMissing else { return }
+    guard seal.isBroken && !seal.isMissing || isRolledBack else { return }
     let offsets: TimelineFloor.Offsets = try unknownFloor()
     guard offsets != (try? floor.stored()) else { return }
     try whileLocked { () throws(DatabaseError) in try floor.store(offsets) }
@@ -113,22 +127,19 @@ package struct LostViews: Sendable {
   private func updateFloor(say: (String) -> Void) async throws {
     // First, because a running consumer commits only what its files have, and only after it has stored the floor.
     let committed: [TopicPartition: Int64] = try await committedOffsets(of: .timeline) ?? [:]
-    let isCopy: Bool = isUnconfirmedCopy
+    let isCopy: Bool = isUnconfirmedCopy || seal.isMissing || isRolledBack
     let stored: TimelineFloor.Offsets? = try? floor.stored()
     var offsets: TimelineFloor.Offsets = stored ?? [:]
     for (place, offset) in committed where place.topic == SocialTopic.userActions.nameInCluster && offset >= 0 {
       offsets.merge([PartitionName(.userActions, place.partition.rawValue): offset], uniquingKeysWith: max)
     }
     // A copy must reach the end of the log, because committed offsets lag, expire and can be reset.
-    if isCopy {
-      offsets = try unknownFloor()
-    } else if seal.isMissing {
-      try offsets.merge(unknownFloor()) { known, _ in known }
-    }
+    if isCopy { offsets = try unknownFloor() }
     offsets = try floor.unreached(of: offsets)
     if !offsets.isEmpty { offsets = try floor.unreached(of: try await limitedToLogEnds(offsets)) }
     try whileLocked { () throws(DatabaseError) in
       if offsets != stored { try floor.store(offsets) }
+      if isCopy { try shutdown.store([:]) }
       // A copy that has arrived during this check needs its own.
       if isCopy || !seal.isBroken { seal.renew() }
     }

@@ -21,7 +21,7 @@ public enum ResultOptions {
     "topic-prefix", "TEXT",
     help: "The prefix of the topics' names, such as v2. (default: $\(TopicPrefix.variable))")
   public static let partialLog = Option.flag(
-    "partial-log", help: "Build new views even from a truncated or compacted log; they will lack old events")
+    "partial-log", help: "Build or continue views from a truncated or compacted log; they will lack events")
   /// An event may arrive seven days late, and the webhook then retries its notification for three days.
   package static let notificationRetention = Option.integer(
     "notification-retention", "DAYS", in: 10...36_500, default: 36_500, showsDefault: false,

@@ -47,6 +47,8 @@ public final class PostgresWriter: ResultWriter {
   private let batch: PostgresBatch
   private var open: PostgresConnection?
   private var claims: [PartitionName: Claim] = [:]
+  /// Whether a claim fails at a `LogGap`.
+  package var refusesGaps: Bool = false
   /// The offsets of results that were ahead of their logs at the last claim.
   private var ahead: [PartitionName: Int64] = [:]
   /// Whether the last write waited in vain for a lock. No record is to blame for that.
@@ -94,9 +96,28 @@ public final class PostgresWriter: ResultWriter {
   // MARK: - Claims
 
   public func claim(_ logs: [PartitionName: Range<Int64>]) -> [PartitionName: SinkError] {
-    do throws(DatabaseError) { return try take(logs).mapValues(SinkError.database) } catch {
+    do throws(DatabaseError) {
+      var failures: [PartitionName: DatabaseError] = [:]
+      for partition in try gaps(before: logs) { failures[partition] = DatabaseError(state: "55000", LogGap.refusal) }
+      let rest = logs.filter { failures[$0.key] == nil }
+      if !rest.isEmpty { failures.merge(try take(rest)) { $1 } }
+      return failures.mapValues(SinkError.database)
+    } catch {
       return logs.mapValues { _ in .database(error) }
     }
+  }
+
+  /// A partition has no target before its first claim. The log was checked when its generation was created.
+  private func gaps(before logs: [PartitionName: Range<Int64>]) throws(DatabaseError) -> [PartitionName] {
+    let cut = logs.filter { refusesGaps && LogGap.matters(to: generation.sink, in: $0.key, log: $0.value) }
+    if cut.isEmpty { return [] }
+    let sql: String = """
+      SELECT c.partition FROM cursor c JOIN unnest($1::bigint[], $2::bigint[]) AS g(partition, start) USING (partition)
+      WHERE c.target IS NOT NULL AND c.next < g.start
+      """
+    let partitions = PostgresArray(cut.map { Int64(numbers.number(of: $0.key)) })
+    let rows = try connection().run(sql, partitions.bytes, PostgresArray(cut.map(\.value.lowerBound)).bytes)
+    return rows.all { numbers.names[Int($0.integer(0))] }
   }
 
   private func take(_ logs: [PartitionName: Range<Int64>]) throws(DatabaseError) -> [PartitionName: DatabaseError] {

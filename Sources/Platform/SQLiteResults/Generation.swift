@@ -46,10 +46,10 @@ struct Generation {
   /// Like `claim`, but deletes a damaged file, because the log still has all its data.
   static func claimSound(
     _ sink: Sink, _ partition: PartitionName, _ counts: PartitionCounts, _ log: inout Range<Int64>,
-    _ folder: SinkDirectory, _ refreshLog: () -> Range<Int64>?
+    _ folder: SinkDirectory, refusesGaps: Bool, _ refreshLog: () -> Range<Int64>?
   ) throws(DatabaseError) -> Generation? {
     do throws(DatabaseError) {
-      return try claim(sink, partition, counts, &log, folder, refreshLog)
+      return try claim(sink, partition, counts, &log, folder, refusesGaps: refusesGaps, refreshLog)
     } catch {
       guard error.isCorrupt, let damaged = try folder.generations(of: partition).first else { throw error }
       folder.remove(partition, generation: damaged)
@@ -63,12 +63,15 @@ struct Generation {
   /// another process started a newer one at the same time; then try again.
   private static func claim(
     _ sink: Sink, _ partition: PartitionName, _ counts: PartitionCounts, _ log: inout Range<Int64>,
-    _ folder: SinkDirectory, _ refreshLog: () -> Range<Int64>?
+    _ folder: SinkDirectory, refusesGaps: Bool, _ refreshLog: () -> Range<Int64>?
   )
     throws(DatabaseError) -> Generation?
   {
     let numbers = try folder.generations(of: partition)
     let number = numbers.first ?? 1
+    let mayHaveGap: Bool = refusesGaps && LogGap.matters(to: sink, in: partition, log: log)
+    let refusal = DatabaseError(code: 1, message: LogGap.refusal, context: folder.path)
+    if mayHaveGap, numbers.isEmpty { throw refusal }
     let connection = try open(folder.file(partition, generation: number), partitions: counts[partition.topic])
     try Migration.run(on: connection, sink, partition, folder)
     try Migration.addTables(connection)
@@ -81,11 +84,19 @@ struct Generation {
         }
         log = current
       }
+      if mayHaveGap, try hasGap(connection, before: log) { throw refusal }
       return try take(connection, sink, counts[partition.topic], log, folder)
     }
     try beginSyncs(of: connection)
     guard try folder.generations(of: partition).first == number else { return nil }
     return Generation(number: number, connection: connection, cursor: cursor)
+  }
+
+  /// An operator who has ordered a rebuild has already accepted the log.
+  private static func hasGap(_ connection: Connection, before log: Range<Int64>) throws(DatabaseError) -> Bool {
+    guard let cursor = try Cursor.read(connection) else { return true }
+    guard cursor.next < log.lowerBound else { return false }
+    return try connection.integer("PRAGMA user_version") != 0
   }
 
   /// Notes that this owner begins to write the next record. The note outlasts a crash, unlike the write.

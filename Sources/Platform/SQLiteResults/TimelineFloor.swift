@@ -11,9 +11,10 @@ package struct TimelineFloor: Sendable {
   private let folder: SinkDirectory
   private let path: String
 
-  package init(in directory: String) {
+  /// Readers enforce only the file with the default name.
+  package init(in directory: String, name: String = "timeline-floor") {
     folder = SinkDirectory(directory, .timeline)
-    path = "\(directory)/timeline-floor"
+    path = "\(directory)/\(name)"
   }
 
   /// Empty if there is no floor. Throws if the file is unreadable or corrupt.
@@ -43,14 +44,19 @@ package struct TimelineFloor: Sendable {
     }
   }
 
-  /// The offsets that the timeline's files have not reached. It needs no migration of their tables.
+  /// The offsets that the timeline's files have not reached.
   package func unreached(of offsets: Offsets) throws(DatabaseError) -> Offsets {
+    let positions: Offsets = try positions { offsets[$0] != nil }
+    return offsets.filter { positions[$0.key] ?? .max < $0.value }
+  }
+
+  /// The offsets of the files that readers use. It needs no migration of their tables.
+  package func positions(where isWanted: (PartitionName) -> Bool) throws(DatabaseError) -> Offsets {
     var result: Offsets = [:]
-    for (partition, generations) in try folder.generations() {
-      guard let offset = offsets[partition] else { continue }
+    for (partition, generations) in try folder.generations() where isWanted(partition) {
       let file: ResultFile? = generations.lazy.compactMap { try? ResultFile(folder, partition, generation: $0) }.first
       // `TimelineRequirement` covers missing and corrupt files.
-      if let file, let cursor = try? Cursor.read(file.connection), cursor.next < offset { result[partition] = offset }
+      if let file, let cursor = try? Cursor.read(file.connection) { result[partition] = cursor.next }
     }
     return result
   }

@@ -1,5 +1,6 @@
 import ClusterHost
 import CommandLineTool
+import Consumers
 import KafkaClient
 
 /// `streamsocial up`: starts a cluster and the platform, and restarts their processes.
@@ -22,11 +23,12 @@ enum Up {
       returns when the cluster and the platform are ready; `streamsocial down` stops them.
       A record is on disk before it is acknowledged. --no-sync turns that off, also for later starts, until --sync.
       Broker properties and the options of the platform, the dashboard and its alerts are saved in --data-dir, and apply
-      to later starts until you change or --unset them. --detach, --restart and --allow-actions are not saved.
+      to later starts until you change or --unset them. --detach, --restart, --allow-actions and --partial-log are not
+      saved.
       """,
     options: SharedOptions.cluster + [
       SharedOptions.noSync.spec, SharedOptions.sync.spec, detach.spec, restart.spec, PlatformCommand.port.spec,
-      UpOptions.unset.spec, UpOptions.reset.spec,
+      UpOptions.unset.spec, UpOptions.reset.spec, ResultOptions.partialLog.spec,
     ] + GatewayAccess.options + DashboardHost.local + EraseCommand.platformOptions + PlatformCommand.consumerOptions,
     examples: [
       Example("streamsocial up", "three brokers on 9092, 9093, 9094 and the platform on http://127.0.0.1:8081"),

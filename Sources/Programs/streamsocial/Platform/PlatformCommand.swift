@@ -51,7 +51,7 @@ enum PlatformCommand {
       var words = [
         "platform", "-b", servers, "--data-dir", options.dataDirectory, "--gateway-port", "\(port)",
         "--restart", arguments[Up.restart],
-      ] + options.gatewayWords + (arguments[ResultOptions.partialLog] ? ["--partial-log"] : [])
+      ] + options.gatewayWords
       words += try EraseCommand.passedOn(arguments) + options.consumerWords
       try await DetachedSupervisor.start(words, dataDirectory: options.directory.path)
       announce(options)
@@ -113,6 +113,7 @@ enum PlatformCommand {
     if let days = ResultOptions.notificationRetentionDays(arguments) {
       options.consumerWords = ["--\(ResultOptions.notificationRetention.spec.name)", "\(days)"]
     }
+    if arguments[ResultOptions.partialLog] { options.consumerWords.append("--partial-log") }
     return options
   }
 
