@@ -253,7 +253,7 @@ final class Answers {
     let complaint = "the results\(error.isAway ? "" : " of \(sink.rawValue)") cannot be read: \(error)"
     if complaint != lastComplaint { say(complaint) }
     lastComplaint = complaint
-    let reason = error.isAway ? ", because the database is away" : ""
+    let reason = error.isAway ? ", because the database is away, or is behind the log" : ""
     var refusal = Refusal(503, "unreadable", "the results of \(sink.rawValue) cannot be read now\(reason)")
     refusal.retryAfterSeconds = 1
     return refusal.response

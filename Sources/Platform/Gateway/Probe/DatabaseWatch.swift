@@ -11,12 +11,17 @@ struct DatabaseWatch: Sendable {
   private(set) var members: [PlatformMember] = []
   /// Whether a server has results of the timeline that are safe to serve.
   private var hasTimeline = false
+  /// How many renewals in a row have found no server with all blocks and deletions.
+  private var staleRenewals: Int = 0
   /// The consumer group whose results readers get.
   private(set) var groups: [Sink: String] = [:]
 
   init(_ store: PostgresStore, name: String) { (self.store, self.name) = (store, name) }
 
   var isReadable: Bool { hasTimeline && !store.pool.roles.allSatisfy { if case .away = $0 { true } else { false } } }
+
+  /// A start or a failover needs a moment to compare the server with the log.
+  var staysBehindLog: Bool { staleRenewals >= 3 }
 
   /// Reports this gateway to the database, and reads the others. Blocks.
   func renewed() -> DatabaseWatch {
@@ -26,10 +31,11 @@ struct DatabaseWatch: Sendable {
     watch.members = hasReported ? (try? store.members()) ?? [] : []
     guard let generations = try? store.generations() else { return watch }
     try? store.checkForSplitBrain(generations)
+    let isBuilt: Bool = generations.contains { $0.sink == .timeline && $0.isReady }
+    let isCurrent: Bool = isBuilt && store.hasCurrentServer()
+    watch.staleRenewals = isBuilt && !isCurrent ? staleRenewals + 1 : 0
     // Reads fail until the tables of an earlier release are migrated, so one must have succeeded.
-    watch.hasTimeline =
-      generations.contains { $0.sink == .timeline && $0.isReady } && store.hasCurrentServer()
-      && (hasTimeline || (try? store.progress(of: .timeline, only: nil)) != nil)
+    watch.hasTimeline = isCurrent && (hasTimeline || (try? store.progress(of: .timeline, only: nil)) != nil)
     for generation in generations where generation.isReady || groups[generation.sink] == nil {
       watch.groups[generation.sink] = generation.group
     }

@@ -169,7 +169,7 @@ final class Probe {
     json.member("group", database == nil ? sink.fileGroup : database?.groups[sink])
     json.member("behind_ms", results.behindMilliseconds)
     json.member("stale", results.isStale)
-    json.member("readable", results.isReadable)
+    json.member("readable", results.isReadable && !(sink == .timeline && database?.staysBehindLog == true))
     json.member("set_aside_total", asides.totals[sink]?.values.reduce(0, +))
     json.member("errors_total", errors[sink] ?? 0)
     json.close("}")
