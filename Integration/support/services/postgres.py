@@ -94,8 +94,8 @@ class Machine:
         assert ended.code == 0, f"{words}: {ended.code}\n{ended.error}{ended.text[-2000:]}"
         return str(ended.text)
 
-    def up(self) -> None:
-        self.ok("platform", "--detach", "-b", self.brokers, "--gateway-port", self.gateway.port)
+    def up(self, *options: str) -> None:
+        self.ok("platform", "--detach", "-b", self.brokers, "--gateway-port", self.gateway.port, *options)
 
     def down(self) -> None:
         self.command("down")

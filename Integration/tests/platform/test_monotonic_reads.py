@@ -213,57 +213,6 @@ def test_a_backup_of_release_0_5_is_reported_as_stale_and_refused_when_the_broke
     until(lambda: texts(gateway) is None, 60, "reads fail")
 
 
-def truncate_log(broker):
-    admin = AdminClient({"bootstrap.servers": broker.bootstrap})
-    partitions = admin.list_topics("user-actions", timeout=30).topics["user-actions"].partitions
-    ends = [confluent_kafka.TopicPartition("user-actions", number, confluent_kafka.OFFSET_END) for number in partitions]
-    for answer in admin.delete_records(ends).values():
-        answer.result(30)
-
-
-def refuses_the_gap_until_it_is_accepted(gateway, consumer):
-    consumer.start()
-    until(lambda: "once with --partial-log" in consumer.text(), 60, "the consumer refuses the gap")
-    gateway.start()
-    assert texts(gateway) is None
-    consumer.end()
-    consumer.words.append("--partial-log")
-    consumer.start()
-    until(lambda: texts(gateway) is not None, 60, "the gap is accepted")
-    consumer.end()
-    consumer.words.pop()
-    consumer.start()
-    gateway.post(post(1, "sun"))
-    until(lambda: texts(gateway, "users/1/posts") == ["sun"], 60, "the option was needed only once")
-
-
-@pytest.mark.parametrize("restore", [replace_folder, lambda _, folder: shutil.rmtree(folder)], ids=["older", "lost"])
-def test_views_do_not_skip_a_block_that_the_log_has_lost(broker, stack, restore):
-    consumer = own(stack, Consumer("timeline", broker, broker.directory))
-    gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
-    restore_views_from_before_a_block(broker, gateway, consumer, restore)
-    truncate_log(broker)
-    refuses_the_gap_until_it_is_accepted(gateway, consumer)
-
-
-def test_a_restored_database_does_not_skip_a_block_that_the_log_has_lost(broker, stack, monkeypatch):
-    server = stack.enter_context(contextlib.closing(Postgres(free_port())))
-    monkeypatch.setenv("STREAMSOCIAL_DATABASE", address(server.port))
-    consumer = own(stack, Consumer("timeline", broker, broker.directory))
-    gateway = own(stack, Gateway(broker.bootstrap, broker.directory))
-
-    def back_up(*_):
-        server.sql("CREATE DATABASE restored TEMPLATE social OWNER social", database="postgres")
-
-    def restore(*_):
-        server.sql("DROP DATABASE social", database="postgres")
-        server.sql("ALTER DATABASE restored RENAME TO social", database="postgres")
-
-    restore_views_from_before_a_block(broker, gateway, consumer, restore, back_up)
-    truncate_log(broker)
-    refuses_the_gap_until_it_is_accepted(gateway, consumer)
-
-
 def delete_offsets(admin):
     return admin.delete_consumer_groups(["timeline"])["timeline"]
 

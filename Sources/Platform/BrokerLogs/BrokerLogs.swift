@@ -47,18 +47,7 @@ package final class BrokerLogs: Logs, @unchecked Sendable {
         return true
       })
     piece.records = records
-    try fetched.batches.withUnsafeBytes { bytes in
-      var batches = RecordBatchSequence(bytes)
-      var expected = offset
-      while let (header, batch) = try batches.next(), header.baseOffset.rawValue < end {
-        // Markers and aborted records are batches, too. So only compaction leaves an offset without a record.
-        if header.baseOffset.rawValue > expected || header.recordCount <= header.lastOffsetDelta {
-          piece.hasHoles = true
-        }
-        expected = header.nextOffset.rawValue
-        piece.bytes += Int64(batch.count)
-      }
-    }
+    (piece.bytes, piece.hasHoles) = try fetched.extent(of: offset..<end)
     return piece
   }
 
@@ -91,6 +80,23 @@ package final class BrokerLogs: Logs, @unchecked Sendable {
         }
       defer { readers[log.topic] = reader }
       return try await work(&reader)
+    }
+  }
+}
+
+extension FetchedPartition {
+  /// The size of the batches with these offsets, and whether compaction has removed some of their records.
+  func extent(of offsets: Range<Int64>) throws -> (bytes: Int64, hasHoles: Bool) {
+    try batches.withUnsafeBytes { bytes in
+      var batches = RecordBatchSequence(bytes)
+      var (expected, size, hasHoles): (Int64, Int64, Bool) = (offsets.lowerBound, 0, false)
+      while let (header, batch) = try batches.next(), header.baseOffset.rawValue < offsets.upperBound {
+        // Markers and aborted records are batches, too. So only compaction leaves an offset without a record.
+        if header.baseOffset.rawValue > expected || header.recordCount <= header.lastOffsetDelta { hasHoles = true }
+        expected = header.nextOffset.rawValue
+        size += Int64(batch.count)
+      }
+      return (size, hasHoles)
     }
   }
 }

@@ -72,6 +72,8 @@ package struct FloorSearch {
       if mayHide(stored, in: partition) { scan.floor = stored.offset + 1 }
       return true
     }
+    // A record that compaction has removed may have hidden something.
+    if try fetched.extent(of: scan.next..<end).hasHoles { scan.floor = next }
     scan.next = next
     scans[fetched.partition] = scan
   }

@@ -24,6 +24,8 @@ public struct ConsumerProcess: Sendable {
   public var database: PostgresStore?
   /// Whether the results may do without records that the log has lost.
   public var acceptsPartialLog = false
+  /// `run` sets it.
+  private(set) var partialLog: PartialLog
   /// Nil keeps notifications forever. The other sinks ignore it.
   package var notificationRetentionDays: Int?
 
@@ -53,12 +55,21 @@ public struct ConsumerProcess: Sendable {
     self.directory = directory
     self.instance = instance
     self.createsTopics = createsTopics
+    partialLog = PartialLog(sink, in: directory, isRequested: false)
   }
 
   /// Returns after `isStopped` returns true and all records that were read are written.
   public func run(
     say: @escaping @Sendable (String) -> Void, until isStopped: @escaping @Sendable () -> Bool
   ) async throws(ConsumerError) {
+    var process: ConsumerProcess = self
+    process.partialLog = PartialLog(sink, in: directory, isRequested: acceptsPartialLog)
+    try await process.serve(say: say, until: isStopped)
+  }
+
+  private func serve(say: @escaping @Sendable (String) -> Void, until isStopped: @escaping @Sendable () -> Bool)
+    async throws(ConsumerError)
+  {
     let counts = try await PlatformTopics.counts(on: bootstrapServers, creating: createsTopics)
     do throws(SinkError) { try sink.prepare(directory, for: database == nil ? counts : nil) } catch { throw .results(error) }
     let platform = PlatformIdentity(directory: directory)
@@ -124,16 +135,25 @@ public struct ConsumerProcess: Sendable {
     guard let database, let generation = membership.generation else {
       let writer = FileWriter(sink, counts: membership.counts, directory: directory)
       writer.retention = retention
-      writer.refusesGaps = !acceptsPartialLog
+      writer.acceptsGap = partialLog.accepts
       writer.timelineRequirement = TimelineRequirement(in: directory)
       return writer
     }
     do throws(DatabaseError) {
       let writer = try PostgresWriter(generation, in: database)
       writer.retention = retention
-      writer.refusesGaps = !acceptsPartialLog
+      writer.acceptsGap = partialLog.accepts
       return writer
     } catch { throw .results(.database(error)) }
+  }
+
+  /// The log of a rebuild was checked, or accepted, when the rebuild began.
+  private func isRebuilding(_ partition: PartitionName, as membership: Membership) -> Bool {
+    guard let database, let own = membership.generation else {
+      return (try? SinkDirectory(directory, sink).generations(of: partition).count) ?? 0 > 1
+    }
+    let all: [PostgresGeneration] = (try? database.generations(of: sink)) ?? []
+    return all.contains { $0.number == own.number && !$0.isReady } && all.contains { $0.isReady }
   }
 
   /// Blocks.
@@ -167,10 +187,17 @@ public struct ConsumerProcess: Sendable {
       let place = GroupMember.Partition(topic: topic, partition: name.partition)
       return try? source.ranges(of: [place], timeoutMilliseconds: 500)[place]
     }
+    partialLog.resolve(membership.counts, in: logs)
+    let guarded = GapGuard(source, topics: sink.topics, logs: logs, writer: writer) { partition, end in
+      partialLog.accepts(gapIn: partition, before: end) || isRebuilding(partition, as: membership)
+    }
     let consumer = SinkConsumer(
-      sink, counts: membership.counts, directory: directory, instance: instance, source: source, writer: writer,
+      sink, counts: membership.counts, directory: directory, instance: instance, source: guarded, writer: writer,
       now: { MonotonicClock.nanoseconds }, say: say,
-      eachSecond: { hasFirstPartition in if hasFirstPartition { training?.startIfDue() } })
+      eachSecond: { hasFirstPartition in
+        partialLog.resolve(membership.counts, in: logs)
+        if hasFirstPartition { training?.startIfDue() }
+      })
     defer { consumer.finish() }
     while !isStopped() { try consumer.step() }
   }

@@ -84,7 +84,7 @@ final class GenerationConsumers {
     do throws(ConsumerError) {
       if !isPrepared {
         try await store.prepare(
-          [process.sink], counts, on: process.bootstrapServers, acceptsPartialLog: process.acceptsPartialLog)
+          [process.sink], counts, on: process.bootstrapServers, acceptsPartialLog: process.partialLog.isRequested)
       }
       let (all, members) = try await WorkerThread.run { [store, process] () throws(ConsumerError) in
         do throws(DatabaseError) { return (try Self.upkeep(store, process.sink), (try? store.members()) ?? []) } catch {

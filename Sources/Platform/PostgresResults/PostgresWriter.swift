@@ -47,8 +47,7 @@ public final class PostgresWriter: ResultWriter {
   private let batch: PostgresBatch
   private var open: PostgresConnection?
   private var claims: [PartitionName: Claim] = [:]
-  /// Whether a claim fails at a `LogGap`.
-  package var refusesGaps: Bool = false
+  package var acceptsGap: LogGap.Consent = { _, _ in true }
   /// The offsets of results that were ahead of their logs at the last claim.
   private var ahead: [PartitionName: Int64] = [:]
   /// Whether the last write waited in vain for a lock. No record is to blame for that.
@@ -109,7 +108,7 @@ public final class PostgresWriter: ResultWriter {
 
   /// A partition has no target before its first claim. The log was checked when its generation was created.
   private func gaps(before logs: [PartitionName: Range<Int64>]) throws(DatabaseError) -> [PartitionName] {
-    let cut = logs.filter { refusesGaps && LogGap.matters(to: generation.sink, in: $0.key, log: $0.value) }
+    let cut = logs.filter { LogGap.isForbidden(before: $0.value, of: $0.key, acceptsGap) }
     if cut.isEmpty { return [] }
     let sql: String = """
       SELECT c.partition FROM cursor c JOIN unnest($1::bigint[], $2::bigint[]) AS g(partition, start) USING (partition)

@@ -23,8 +23,7 @@ public final class FileWriter: ResultWriter {
   public var compactedTopics: Set<SocialTopic> = []
   /// Only for the notifications. Set it before the first claim.
   package var retention: NotificationRetention?
-  /// Whether a claim fails at a `LogGap`.
-  package var refusesGaps: Bool = false
+  package var acceptsGap: LogGap.Consent = { _, _ in true }
   package var timelineRequirement: TimelineRequirement?
   /// Asks the brokers again for a partition's offsets. Nil if they do not respond.
   package var refreshLog: ((PartitionName) -> Range<Int64>?)?
@@ -41,13 +40,13 @@ public final class FileWriter: ResultWriter {
     var failures: [PartitionName: SinkError] = [:]
     for (partition, log) in logs.sorted(by: { $0.key < $1.key }) {
       do throws(SinkError) {
-        if sink == .timeline, LogGap.matters(to: sink, in: partition, log: log) {
+        if sink == .timeline, LogGap.isForbidden(before: log, of: partition, acceptsGap) {
           // The claim may fail, and the other partitions must not be served without this one's blocks.
           do throws(DatabaseError) { try timelineRequirement?.set() } catch { throw .database(error) }
         }
         files[partition] = try PartitionFile.claim(
           sink, of: partition, counts: counts, log: log, in: directory,
-          rebuild: false, isCompacted: compactedTopics.contains(partition.topic), refusesGaps: refusesGaps,
+          rebuild: false, isCompacted: compactedTopics.contains(partition.topic), acceptsGap: acceptsGap,
           refreshLog: { if let refreshLog { refreshLog(partition) } else { log } })
         files[partition]?.onStep = onStep
         files[partition]?.retention = retention

@@ -46,10 +46,10 @@ struct Generation {
   /// Like `claim`, but deletes a damaged file, because the log still has all its data.
   static func claimSound(
     _ sink: Sink, _ partition: PartitionName, _ counts: PartitionCounts, _ log: inout Range<Int64>,
-    _ folder: SinkDirectory, refusesGaps: Bool, _ refreshLog: () -> Range<Int64>?
+    _ folder: SinkDirectory, acceptsGap: LogGap.Consent, _ refreshLog: () -> Range<Int64>?
   ) throws(DatabaseError) -> Generation? {
     do throws(DatabaseError) {
-      return try claim(sink, partition, counts, &log, folder, refusesGaps: refusesGaps, refreshLog)
+      return try claim(sink, partition, counts, &log, folder, acceptsGap: acceptsGap, refreshLog)
     } catch {
       guard error.isCorrupt, let damaged = try folder.generations(of: partition).first else { throw error }
       folder.remove(partition, generation: damaged)
@@ -63,13 +63,13 @@ struct Generation {
   /// another process started a newer one at the same time; then try again.
   private static func claim(
     _ sink: Sink, _ partition: PartitionName, _ counts: PartitionCounts, _ log: inout Range<Int64>,
-    _ folder: SinkDirectory, refusesGaps: Bool, _ refreshLog: () -> Range<Int64>?
+    _ folder: SinkDirectory, acceptsGap: LogGap.Consent, _ refreshLog: () -> Range<Int64>?
   )
     throws(DatabaseError) -> Generation?
   {
     let numbers = try folder.generations(of: partition)
     let number = numbers.first ?? 1
-    let mayHaveGap: Bool = refusesGaps && LogGap.matters(to: sink, in: partition, log: log)
+    let mayHaveGap: Bool = LogGap.isForbidden(before: log, of: partition, acceptsGap)
     let refusal = DatabaseError(code: 1, message: LogGap.refusal, context: folder.path)
     if mayHaveGap, numbers.isEmpty { throw refusal }
     let connection = try open(folder.file(partition, generation: number), partitions: counts[partition.topic])

@@ -57,13 +57,13 @@ public final class PartitionFile {
   ) throws(SinkError) -> PartitionFile {
     try claim(
       sink, of: partition, counts: counts, log: log, in: directory, rebuild: rebuild, isCompacted: isCompacted,
-      refusesGaps: false, refreshLog: { log })
+      acceptsGap: { _, _ in true }, refreshLog: { log })
   }
 
   /// `refreshLog` is asked for the current offsets if the results are ahead of `log`.
   static func claim(
     _ sink: Sink, of partition: PartitionName, counts: PartitionCounts, log: Range<Int64>, in directory: String,
-    rebuild: Bool, isCompacted: Bool, refusesGaps: Bool, refreshLog: () -> Range<Int64>?
+    rebuild: Bool, isCompacted: Bool, acceptsGap: LogGap.Consent, refreshLog: () -> Range<Int64>?
   ) throws(SinkError) -> PartitionFile {
     var log = log
     let folder = SinkDirectory(directory, sink)
@@ -72,7 +72,7 @@ public final class PartitionFile {
     do throws(DatabaseError) {
       while true {
         let claimed = try Generation.claimSound(
-          sink, partition, counts, &log, folder, refusesGaps: refusesGaps, refreshLog)
+          sink, partition, counts, &log, folder, acceptsGap: acceptsGap, refreshLog)
         guard var generation = claimed else { continue }
         var isFitting = try generation.fits(sink, log, isCompacted: isCompacted)
         if flaw("results are not compared with their log") { isFitting = true }

@@ -1,11 +1,14 @@
 import Social
 
-/// Events that retention or DeleteRecords has removed before the results had them. Blocks and deletions may be among
-/// them, so only an operator may continue without them.
+/// Events that retention, compaction or DeleteRecords has removed before the results had them. Blocks and deletions may
+/// be among them, so only an operator may continue without them.
 package enum LogGap {
-  /// The other sinks only count, or propose posts that the timeline then checks.
-  package static func matters(to sink: Sink, in partition: PartitionName, log: Range<Int64>) -> Bool {
-    (sink == .timeline || sink == .notifications) && partition.topic == .userActions && log.lowerBound > 0
+  /// Whether results may do without the missing records before this offset.
+  package typealias Consent = (PartitionName, _ end: Int64) -> Bool
+
+  /// Whether results must already have the records before the log's start. The other topics expire by design.
+  package static func isForbidden(before log: Range<Int64>, of partition: PartitionName, _ accepts: Consent) -> Bool {
+    partition.topic == .userActions && log.lowerBound > 0 && !accepts(partition, log.lowerBound)
   }
 
   package static let refusal: String =

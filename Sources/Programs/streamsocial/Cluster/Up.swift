@@ -134,7 +134,7 @@ enum Up {
       let options = try PlatformCommand.options(arguments, servers: cluster.bootstrapServers, port: gatewayPort)
       var local = options
       local.localDashboard = dashboard?.url ?? ""
-      let platform = try PlatformCommand.platform(local)
+      let platform = try PlatformCommand.platform(local, arguments)
       platform.supervise(policy(arguments), say: say)
       steps.append(
         Supervisor.Step(platform) { failure in

@@ -34,6 +34,14 @@ enum ConsumerRepair {
     }
     if case .files(let directory) = place { DeferredRebuild(sink, in: directory).cancel() }
     let count = try place.rebuild(sink)
+    // Partitions whose files are lost have no generation that could be ordered to rebuild.
+    if case .files(let directory) = place, arguments[ResultOptions.partialLog],
+      LocalFiles.names(in: "\(directory)/\(sink.rawValue)") != nil
+    {
+      try PartialLog.request(for: [sink], in: directory)
+      Terminal.print("\(sink.rawValue) reads all partitions again from their start.")
+      return .success
+    }
     guard count > 0 else { throw ClusterError(.notPossible, "\(sink.rawValue) has no results in \(place) yet") }
     Terminal.print("\(sink.rawValue) reads \(count) partitions again from their start.")
     if place.database != nil { Terminal.print("To see its progress: " + Shell.command("results") + ResultOptions.words(arguments)) }

@@ -51,7 +51,7 @@ enum PlatformCommand {
       var words = [
         "platform", "-b", servers, "--data-dir", options.dataDirectory, "--gateway-port", "\(port)",
         "--restart", arguments[Up.restart],
-      ] + options.gatewayWords
+      ] + options.gatewayWords + (arguments[ResultOptions.partialLog] ? ["--partial-log"] : [])
       words += try EraseCommand.passedOn(arguments) + options.consumerWords
       try await DetachedSupervisor.start(words, dataDirectory: options.directory.path)
       announce(options)
@@ -67,7 +67,7 @@ enum PlatformCommand {
     }
     // Closes its connections, which the consumers may need.
     database = nil
-    let platform = try platform(options)
+    let platform = try platform(options, arguments)
     platform.supervise(Up.policy(arguments), say: Up.say)
     let step = Supervisor.Step(platform) { _ in
       announce(options)
@@ -113,13 +113,14 @@ enum PlatformCommand {
     if let days = ResultOptions.notificationRetentionDays(arguments) {
       options.consumerWords = ["--\(ResultOptions.notificationRetention.spec.name)", "\(days)"]
     }
-    if arguments[ResultOptions.partialLog] { options.consumerWords.append("--partial-log") }
     return options
   }
 
   /// Its processes on this machine.
-  static func platform(_ options: PlatformOptions) throws(ClusterError) -> LocalPlatform {
-    try LocalPlatform(options) { url in await WorkerThread.run { hasStarted(url) } }
+  static func platform(_ options: PlatformOptions, _ arguments: Arguments) throws -> LocalPlatform {
+    let platform = try LocalPlatform(options) { url in await WorkerThread.run { hasStarted(url) } }
+    if arguments[ResultOptions.partialLog] { try PartialLog.request(for: Sink.allCases, in: options.directory.path) }
+    return platform
   }
 
   /// Whether the gateway accepts events, or stands by. Blocks the calling thread for a second at most.

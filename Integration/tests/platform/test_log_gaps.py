@@ -1,0 +1,194 @@
+"""Views never skip events that the log has lost, unless the operator accepts it."""
+
+import contextlib
+import json
+import shutil
+
+import confluent_kafka
+import pytest
+from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, OffsetSpec
+
+from support.platform.disk_search import places
+from support.platform.gateway import post
+from support.ports import free_port
+from support.services.postgres import Machine, Postgres, address
+from support.waiting import until
+
+pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
+REFUSAL = "once with --partial-log"
+
+
+class Site:
+    """A platform on one broker, on which user 2 has a post."""
+
+    def __init__(self, broker, directory, server):
+        self.broker, self.server = broker, server
+        self.admin = AdminClient({"bootstrap.servers": broker.bootstrap, "log_level": 0})
+        self.machine = Machine(directory, free_port(), broker.bootstrap, address(server.port) if server else "")
+        self.gateway, self.views = self.machine.gateway, directory / "platform"
+
+    def texts(self, path="users/2/posts?as=1"):
+        status, _, answer = self.gateway.ask("GET", f"/v1/{path}")
+        return None if status == 503 else [one["text"] for one in answer["posts"]]
+
+    def apply(self, event):
+        answer = self.gateway.post(event)
+        page = f"/v1/users/2/posts?after={answer['at']}"
+        until(lambda: self.gateway.ask("GET", page)[2].get("behind_ms") == 0, 60, "the timeline has the event")
+        return answer
+
+    def block(self):
+        self.apply({"type": "block", "user_id": 1, "target_id": 2})
+        assert self.texts() == []
+
+    def back_up(self):
+        self.machine.down()
+        if self.server:
+            self.server.run("pg_dump", "--format", "custom", "--file", "views.dump", address(self.server.port))
+        else:
+            shutil.copytree(self.views, self.views.with_name("backup"))
+        self.machine.up()
+
+    def restore(self):
+        self.machine.down()
+        if self.server:
+            self.server.sql("DROP DATABASE social", "postgres")
+            self.server.sql("CREATE DATABASE social OWNER social", "postgres")
+            self.server.run("pg_restore", "--dbname", address(self.server.port), "views.dump")
+        else:
+            shutil.rmtree(self.views)
+            self.views.with_name("backup").rename(self.views)
+        self.machine.up()
+
+    def end(self):
+        place = confluent_kafka.TopicPartition("user-actions", 0)
+        return self.admin.list_offsets({place: OffsetSpec.latest()})[place].result(30).offset
+
+    def delete_records(self, before):
+        for answer in self.admin.delete_records([confluent_kafka.TopicPartition("user-actions", 0, before)]).values():
+            answer.result(30)
+
+    def truncate(self):
+        """Removes only what the running consumers have read."""
+        end = self.end()
+
+        def is_read():
+            rows = json.loads(self.machine.command("verify", "-b", self.broker.bootstrap, "-o", "json").text)
+            return all(row["offset"] >= end for row in rows if row["partition"] == "user-actions-0")
+
+        until(is_read, 60, "all consumers have the events")
+        self.delete_records(end)
+
+    def configure(self, settings):
+        entries = [ConfigEntry(*pair, incremental_operation=AlterConfigOpType.SET) for pair in settings.items()]
+        topic = ConfigResource("topic", "user-actions", incremental_configs=entries)
+        self.admin.incremental_alter_configs([topic])[topic].result(30)
+
+    def compact(self):
+        def is_compacted():
+            self.gateway.post(post(1, "newer"))
+            return "block" not in self.machine.ok("consume", "user-actions", "-e", "-b", self.broker.bootstrap)
+
+        self.configure({"cleanup.policy": "compact", "max.compaction.lag.ms": "500"})
+        until(is_compacted, 60, "the block is compacted away")
+        self.configure({"cleanup.policy": "delete"})
+
+    def delete_a_post(self):
+        self.apply({"type": "delete", "user_id": 3, "post_id": self.apply(post(3, "quincelane"))["post_id"]})
+
+    def erase(self):
+        self.machine.ok("erase", "--now", "--timeout", 60, "-b", self.broker.bootstrap)
+
+    def refusals(self):
+        return (self.views / "timeline.log").read_text().count(REFUSAL)
+
+    def accept_gap(self):
+        self.machine.down()
+        self.machine.up("--partial-log")
+        until(lambda: self.texts() is not None, 60, "the gap is accepted")
+
+
+@pytest.fixture
+def site(request, start_cluster, tmp_path):
+    broker = start_cluster(brokers=1, properties=["log.retention.check.interval.ms=500"])
+    broker.create_topic("user-actions", 1, 1, [("retention.ms", "-1")])
+    with contextlib.ExitStack() as stack:
+        uses_postgres = getattr(request, "param", None) == "postgres"
+        server = stack.enter_context(contextlib.closing(Postgres(free_port()))) if uses_postgres else None
+        site = Site(broker, tmp_path / "machine", server)
+        stack.callback(site.machine.down)
+        site.machine.up()
+        site.apply(post(2, "rain"))
+        yield site
+
+
+def truncate_into_archive(site):
+    site.truncate()
+    site.delete_a_post()
+    site.erase()
+
+
+@pytest.mark.parametrize("site", ["sqlite", "postgres"], indirect=True)
+@pytest.mark.parametrize("lose", [Site.truncate, Site.compact, truncate_into_archive])
+def test_restored_views_do_not_skip_a_block_that_the_log_has_lost(site, lose):
+    def is_reported_as_unreadable():
+        results = site.gateway.ask("GET", "/health/ready")[2]["results"]
+        return {one["consumer"]: one["readable"] for one in results}["timeline"] is False
+
+    site.back_up()
+    if lose is truncate_into_archive:
+        site.delete_a_post()
+        site.erase()
+    site.block()
+    lose(site)
+    site.restore()
+    until(site.refusals, 60, "the consumer refuses the gap")
+    assert site.texts() is None
+    until(is_reported_as_unreadable, 60, "`status` is told")
+    site.accept_gap()
+    site.machine.down()
+    site.machine.up()
+    site.apply(post(1, "the option was needed only once"))
+
+
+@pytest.mark.parametrize("lose", [Site.truncate, Site.compact])
+def test_lost_views_are_not_rebuilt_without_a_block(site, lose):
+    site.block()
+    lose(site)
+    site.machine.down()
+    shutil.rmtree(site.views)
+    site.machine.up()
+    until(site.refusals, 60, "the consumer refuses the gap")
+    assert site.texts() is None
+    site.machine.ok("rebuild", "timeline", "--partial-log")
+    until(lambda: site.texts() is not None, 60, "the gap is accepted")
+
+
+def test_the_option_does_not_accept_later_gaps(site):
+    site.accept_gap()
+    site.apply(post(2, "sun"))
+    site.machine.ok("pause", "timeline")
+    site.gateway.post({"type": "block", "user_id": 1, "target_id": 2})
+    site.delete_records(site.end())
+    site.machine.ok("kill", "timeline")
+    until(site.refusals, 60, "the restarted consumer refuses the gap")
+
+
+def test_transaction_markers_are_no_gap(site):
+    producer = confluent_kafka.Producer({"bootstrap.servers": site.broker.bootstrap, "transactional.id": "marks"})
+    producer.init_transactions(30)
+    for end in (producer.commit_transaction, producer.abort_transaction):
+        producer.begin_transaction()
+        producer.produce("user-actions", b"{}")
+        assert producer.flush(30) == 0
+        end(30)
+    site.block()
+    assert not site.refusals()
+
+
+def test_erasure_removes_text_whose_deletion_the_log_has_lost(site):
+    site.delete_a_post()
+    site.truncate()
+    site.erase()
+    assert not places(["quincelane"], site.machine.directory)
+    assert not places(["quincelane"], site.broker.directory)
