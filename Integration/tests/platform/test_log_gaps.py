@@ -3,11 +3,15 @@
 import contextlib
 import json
 import shutil
+import signal
+import subprocess
+import time
 
 import confluent_kafka
 import pytest
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, OffsetSpec
 
+from support.paths import PROGRAM
 from support.platform.disk_search import places
 from support.platform.gateway import post
 from support.ports import free_port
@@ -68,15 +72,16 @@ class Site:
         for answer in self.admin.delete_records([confluent_kafka.TopicPartition("user-actions", 0, before)]).values():
             answer.result(30)
 
-    def truncate(self):
-        """Removes only what the running consumers have read."""
-        end = self.end()
-
+    def wait_for_consumers(self, end):
         def is_read():
             rows = json.loads(self.machine.command("verify", "-b", self.broker.bootstrap, "-o", "json").text)
             return all(row["offset"] >= end for row in rows if row["partition"] == "user-actions-0")
 
         until(is_read, 60, "all consumers have the events")
+
+    def truncate(self):
+        """Removes only what the running consumers have read."""
+        self.wait_for_consumers(end := self.end())
         self.delete_records(end)
 
     def configure(self, settings):
@@ -99,8 +104,11 @@ class Site:
     def erase(self):
         self.machine.ok("erase", "--now", "--timeout", 60, "-b", self.broker.bootstrap)
 
+    def log(self):
+        return (self.views / "timeline.log").read_text()
+
     def refusals(self):
-        return (self.views / "timeline.log").read_text().count(REFUSAL)
+        return self.log().count(REFUSAL)
 
     def accept_gap(self):
         self.machine.down()
@@ -124,6 +132,9 @@ def site(request, start_cluster, tmp_path):
 
 def truncate_into_archive(site):
     site.truncate()
+    producer = confluent_kafka.Producer({"bootstrap.servers": site.broker.bootstrap})
+    producer.produce("user-actions", b"from a fast clock", timestamp=int(time.time() + 300) * 1000)
+    assert producer.flush(30) == 0
     site.delete_a_post()
     site.erase()
 
@@ -174,7 +185,38 @@ def test_the_option_does_not_accept_later_gaps(site):
     until(site.refusals, 60, "the restarted consumer refuses the gap")
 
 
-def test_transaction_markers_are_no_gap(site):
+@pytest.mark.parametrize("site", ["sqlite", "postgres"], indirect=True)
+def test_a_rebuild_does_not_accept_later_gaps(site):
+    site.block()
+    site.wait_for_consumers(end := site.end())
+    site.machine.ok("pause", "timeline")
+    site.machine.ok("rebuild", "timeline", "-b", site.broker.bootstrap)
+    site.delete_records(end)
+    site.machine.ok("resume", "timeline")
+    until(lambda: site.refusals() or "rebuild is cancelled" in site.log(), 60, "the rebuild stops")
+    site.apply(post(2, "sun"))
+    assert (site.texts(), site.texts("users/2/posts")) == ([], ["sun", "rain"])
+    site.machine.ok("rebuild", "timeline", "--partial-log")
+    until(lambda: site.texts() == ["sun"], 60, "the operator's consent applies")
+
+
+def test_a_running_repartition_stops_at_a_gap(site, tmp_path):
+    words = [PROGRAM, "repartition", "--partitions", "2", "--to-prefix", "v2.", "-b", site.broker.bootstrap]
+    errors = tmp_path / "errors"
+    with errors.open("w") as file, subprocess.Popen(words, stderr=file) as copy:
+        try:
+            until(lambda: "are copied" in errors.read_text(), 60, "the copy has caught up")
+            copy.send_signal(signal.SIGSTOP)
+            site.block()
+            site.truncate()
+            copy.send_signal(signal.SIGCONT)
+            assert copy.wait(60) != 0
+        finally:
+            copy.kill()
+    assert "has lost events" in errors.read_text()
+
+
+def write_transactions(site):
     producer = confluent_kafka.Producer({"bootstrap.servers": site.broker.bootstrap, "transactional.id": "marks"})
     producer.init_transactions(30)
     for end in (producer.commit_transaction, producer.abort_transaction):
@@ -182,8 +224,27 @@ def test_transaction_markers_are_no_gap(site):
         producer.produce("user-actions", b"{}")
         assert producer.flush(30) == 0
         end(30)
+
+
+def test_transaction_markers_are_no_gap(site):
+    write_transactions(site)
     site.block()
     assert not site.refusals()
+
+
+def test_transaction_markers_after_a_gap_in_the_archive_are_no_gap(site):
+    site.delete_a_post()
+    site.erase()
+    site.block()
+    site.truncate()
+    site.apply(post(2, "sun"))
+    site.back_up()
+    write_transactions(site)
+    site.delete_a_post()
+    site.erase()
+    site.restore()
+    site.apply(post(2, "snow"))
+    assert site.texts() == [] and not site.refusals()
 
 
 def test_erasure_removes_text_whose_deletion_the_log_has_lost(site):

@@ -86,7 +86,7 @@ package final class BrokerLogs: Logs, @unchecked Sendable {
 
 extension FetchedPartition {
   /// The size of the batches with these offsets, and whether compaction has removed some of their records.
-  func extent(of offsets: Range<Int64>) throws -> (bytes: Int64, hasHoles: Bool) {
+  package func extent(of offsets: Range<Int64>) throws -> (bytes: Int64, hasHoles: Bool) {
     try batches.withUnsafeBytes { bytes in
       var batches = RecordBatchSequence(bytes)
       var (expected, size, hasHoles): (Int64, Int64, Bool) = (offsets.lowerBound, 0, false)

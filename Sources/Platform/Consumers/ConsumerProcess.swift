@@ -55,7 +55,7 @@ public struct ConsumerProcess: Sendable {
     self.directory = directory
     self.instance = instance
     self.createsTopics = createsTopics
-    partialLog = PartialLog(sink, in: directory, isRequested: false)
+    partialLog = PartialLog(sink, instance: instance, in: directory, isRequested: false)
   }
 
   /// Returns after `isStopped` returns true and all records that were read are written.
@@ -63,7 +63,7 @@ public struct ConsumerProcess: Sendable {
     say: @escaping @Sendable (String) -> Void, until isStopped: @escaping @Sendable () -> Bool
   ) async throws(ConsumerError) {
     var process: ConsumerProcess = self
-    process.partialLog = PartialLog(sink, in: directory, isRequested: acceptsPartialLog)
+    process.partialLog = PartialLog(sink, instance: instance, in: directory, isRequested: acceptsPartialLog)
     try await process.serve(say: say, until: isStopped)
   }
 
@@ -135,25 +135,23 @@ public struct ConsumerProcess: Sendable {
     guard let database, let generation = membership.generation else {
       let writer = FileWriter(sink, counts: membership.counts, directory: directory)
       writer.retention = retention
-      writer.acceptsGap = partialLog.accepts
+      writer.acceptsGap = consent(for: membership)
       writer.timelineRequirement = TimelineRequirement(in: directory)
       return writer
     }
     do throws(DatabaseError) {
       let writer = try PostgresWriter(generation, in: database)
       writer.retention = retention
-      writer.acceptsGap = partialLog.accepts
+      writer.acceptsGap = consent(for: membership)
       return writer
     } catch { throw .results(.database(error)) }
   }
 
-  /// The log of a rebuild was checked, or accepted, when the rebuild began.
-  private func isRebuilding(_ partition: PartitionName, as membership: Membership) -> Bool {
-    guard let database, let own = membership.generation else {
-      return (try? SinkDirectory(directory, sink).generations(of: partition).count) ?? 0 > 1
+  private func consent(for membership: Membership) -> LogGap.Consent {
+    { [partialLog, database] partition, end in
+      partialLog.accepts(gapIn: partition, before: end)
+        || membership.generation.flatMap { try? database?.acceptsGaps(whileBuilding: $0) } == true
     }
-    let all: [PostgresGeneration] = (try? database.generations(of: sink)) ?? []
-    return all.contains { $0.number == own.number && !$0.isReady } && all.contains { $0.isReady }
   }
 
   /// Blocks.
@@ -188,9 +186,7 @@ public struct ConsumerProcess: Sendable {
       return try? source.ranges(of: [place], timeoutMilliseconds: 500)[place]
     }
     partialLog.resolve(membership.counts, in: logs)
-    let guarded = GapGuard(source, topics: sink.topics, logs: logs, writer: writer) { partition, end in
-      partialLog.accepts(gapIn: partition, before: end) || isRebuilding(partition, as: membership)
-    }
+    let guarded = GapGuard(source, topics: sink.topics, logs: logs, writer: writer, accepts: consent(for: membership))
     let consumer = SinkConsumer(
       sink, counts: membership.counts, directory: directory, instance: instance, source: guarded, writer: writer,
       now: { MonotonicClock.nanoseconds }, say: say,

@@ -77,7 +77,10 @@ final class GapGuard<Base: RecordSource>: RecordSource {
   /// `timestamp` is that of the record after the gap.
   private func hasLostRecords(_ gap: Range<Int64>, of partition: PartitionName, _ timestamp: Int64) throws -> Bool {
     let log = try EventLog(partition, in: logs)
-    guard gap.lowerBound >= log.start else { return log.edition.map { timestamp < $0.completeSince } ?? true }
+    guard gap.lowerBound >= log.start else {
+      guard let edition = log.edition else { return true }
+      return edition.completeFrom.map { gap.lowerBound < $0 } ?? (timestamp < edition.completeSince)
+    }
     var next: Int64 = gap.lowerBound
     while next <= gap.upperBound {
       let piece: LogPiece = try logs.read(.events(partition), from: next, upTo: gap.upperBound + 1)

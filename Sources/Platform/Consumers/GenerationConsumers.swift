@@ -194,6 +194,8 @@ extension PostgresStore {
         do throws(SinkError) {
           try prepare(sink, counts: counts, cluster: cluster, mayBegin: isWhole || acceptsPartialLog)
         } catch { throw .results(error) }
+        guard acceptsPartialLog else { continue }
+        do throws(DatabaseError) { try acceptGaps(for: sink) } catch { throw .results(.database(error)) }
       }
     }
   }

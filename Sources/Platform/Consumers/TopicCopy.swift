@@ -26,6 +26,8 @@ public struct TopicCopy {
     var start: Int64 = 0
     /// The last record that was read. The next round reads it again, to notice a truncation.
     var last: CopyProgress.Position?
+    /// Where the log ended at the start, when the caller checked it. No later event may be missing.
+    var checkedEnd: Int64 = .max
     var records: ArraySlice<TopicWriter.Record> = []
   }
 
@@ -70,7 +72,11 @@ public struct TopicCopy {
     progress = try await readProgress(in: prefix, expiredBefore: settings.expiryTime(now: WallClock.milliseconds))
     // The other topics may have been empty during an earlier run.
     if topic == .userActions { try progress.checkTarget() }
-    try await progress.checkSource(logs(of: original))
+    let present: [Range<Int64>] = try await logs(of: original)
+    try progress.checkSource(present)
+    for (number, log) in present.enumerated() where topic == .userActions {
+      sources[number].checkedEnd = log.upperBound
+    }
   }
 
   private func readProgress(in prefix: String, expiredBefore: Int64?) async throws -> CopyProgress {
@@ -89,7 +95,7 @@ public struct TopicCopy {
       let end = range.upperBound
       var stalls = 0
       while !range.isEmpty {
-        let records = try await Self.read(&target, partition, &range)
+        let records = try await Self.read(&target, partition, &range).records
         for record in records { try progress.note(record, in: Int32(partition)) }
         guard range.upperBound < end else { continue }
         range = range.lowerBound..<end
@@ -117,7 +123,12 @@ public struct TopicCopy {
       var start = sources[number].range.lowerBound
       guard start <= log.upperBound else { throw truncation(of: number) }
       if start < log.upperBound, let last = sources[number].last, log.contains(last.offset) { start = last.offset }
-      if start < log.lowerBound { start = max(start, try await histories.beginning(of: name(number)).first) }
+      if start < log.lowerBound {
+        let beginning = try await histories.beginning(of: name(number))
+        let wholeFrom: Int64 = max(beginning.first, beginning.edition?.completeFrom ?? 0)
+        if wholeFrom > max(start, sources[number].checkedEnd) { throw loss(in: number) }
+        start = max(start, beginning.first)
+      }
       sources[number].start = log.lowerBound
       sources[number].range = start..<max(start, log.upperBound)
       sources[number].end = log.upperBound
@@ -154,6 +165,13 @@ public struct TopicCopy {
     .refused(code: .offsetOutOfRange, message: "\(original.name)-\(number) was truncated during the copy")
   }
 
+  private func loss(in number: Int) -> BrokerError {
+    let message: String =
+      "\(original.name)-\(number) has lost events before they were copied, possibly blocks and deletions. "
+      + "Keep the old platform, and do not use the new topics"
+    return .refused(code: .offsetOutOfRange, message: message)
+  }
+
   /// Reads on until the source has a record to copy. Nil at the end of the round.
   private mutating func next(of number: Int) async throws -> Waiting? {
     while sources[number].records.isEmpty, !sources[number].range.isEmpty {
@@ -167,7 +185,9 @@ public struct TopicCopy {
         records = piece.records.filter { range.contains($0.offset) }
         sources[number].range = min(piece.next, range.upperBound)..<range.upperBound
       } else {
-        records = try await Self.read(&reader, number, &sources[number].range)
+        let piece: LogPiece = try await Self.read(&reader, number, &sources[number].range)
+        if piece.hasHoles, range.lowerBound >= sources[number].checkedEnd { throw loss(in: number) }
+        records = piece.records
       }
       for record in records { try take(record, from: number, isArchived: isArchived) }
     }
@@ -209,17 +229,18 @@ public struct TopicCopy {
   }
 
   private static func read(_ reader: inout TopicReader, _ partition: Int, _ range: inout Range<Int64>) async throws
-    -> [StoredRecord]
+    -> LogPiece
   {
-    var records: [StoredRecord] = []
+    var piece = LogPiece(next: range.lowerBound)
     let fetched = try await reader.read(Int32(partition), from: range.lowerBound, maxBytes: 256 << 10)
     let next = try fetched.records(at: range) { record, _ in
-      records.append(StoredRecord(record))
+      piece.records.append(StoredRecord(record))
       return true
     }
+    (piece.next, piece.hasHoles) = (next, try fetched.extent(of: range).hasHoles)
     // Without progress, an open transaction holds back the rest. The next round tries again.
     range = next > range.lowerBound ? min(next, range.upperBound)..<range.upperBound : next..<next
-    return records
+    return piece
   }
 
   private func logs(of topic: TopicDescription) async throws -> [Range<Int64>] {

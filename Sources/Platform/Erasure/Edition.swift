@@ -48,6 +48,8 @@ package struct Edition: Sendable, Equatable {
   package var first: Int64
   /// The time from which on no event is missing. 0 if it has all that were ever written.
   package var completeSince: Int64
+  /// The offset from which on no event is missing. Nil if none is, or if release 0.5 has copied across a gap.
+  package var completeFrom: Int64?
   /// The offset after the last record that is no probe. A reader that has come so far loses nothing.
   package var needed: Int64
   /// The size of the log from the horizon to the cut.
@@ -102,7 +104,7 @@ package struct Edition: Sendable, Equatable {
     [
       ("cut", cut.json), ("first", first.json), ("complete_since", completeSince.json), ("needed", needed.json),
       ("slack_bytes", slackBytes.json), ("count", checksum.count.json), ("checksum", checksum.sum.json),
-    ]
+    ] + (completeFrom.map { [("complete_from", $0.json)] } ?? [])
   }
 }
 
@@ -113,8 +115,8 @@ extension Edition {
       let slack = mark.number("slack_bytes"), let count = mark.number("count"), let sum = mark.number("checksum")
     else { return nil }
     self.init(
-      places: places, cut: cut, first: first, completeSince: since, needed: needed, slackBytes: slack,
-      checksum: Checksum(count: count, sum: sum))
+      places: places, cut: cut, first: first, completeSince: since, completeFrom: mark.number("complete_from"),
+      needed: needed, slackBytes: slack, checksum: Checksum(count: count, sum: sum))
   }
 }
 

@@ -60,7 +60,8 @@ struct EditionWriter {
     let oldest = try site.retention(of: partition.topic).map { site.now - $0 } ?? .min
     var blanked = 0
     var lacksBeginning = log.edition == nil && first > 0
-    let isComplete = try log.each(in: first..<cut.offset) { record in
+    let earlierGapEnd: Int64? = lacksBeginning ? first : log.edition?.completeFrom
+    let lastGapEnd: Int64? = try log.each(in: first..<cut.offset) { record in
       if lacksBeginning {
         edition.completeSince = max(1, LogClock.possible(record.timestamp))
         lacksBeginning = false
@@ -76,7 +77,8 @@ struct EditionWriter {
       edition.checksum.add(blank ?? record)
       try add(blank ?? record)
     }
-    if !isComplete || lacksBeginning { edition.completeSince = site.now }
+    if lastGapEnd != nil || lacksBeginning { edition.completeSince = site.now }
+    if partition.topic == .userActions { edition.completeFrom = lastGapEnd ?? earlierGapEnd }
     edition.needed = neededAfterWaiting
     try flush(HistoryRecord.closing, edition.members)
     return blanked

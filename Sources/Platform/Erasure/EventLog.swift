@@ -73,11 +73,11 @@ package struct EventLog {
     }
   }
 
-  /// Calls `take` with the records at these offsets. Returns false if some were missing.
+  /// Calls `take` with the records at these offsets. Returns the offset after the last missing ones, if any.
   @discardableResult
-  package mutating func each(in offsets: Range<Int64>, _ take: (StoredRecord) throws -> Void) throws -> Bool {
+  package mutating func each(in offsets: Range<Int64>, _ take: (StoredRecord) throws -> Void) throws -> Int64? {
     var next = offsets.lowerBound
-    var isComplete = true
+    var lastGapEnd: Int64?
     while next < offsets.upperBound {
       let piece = try read(from: next)
       guard piece.next > next else {
@@ -86,9 +86,9 @@ package struct EventLog {
       }
       for record in piece.records where record.offset < offsets.upperBound { try take(record) }
       next = piece.next
-      isComplete = isComplete && !piece.hasHoles
+      if piece.hasHoles { lastGapEnd = min(next, offsets.upperBound) }
     }
-    return isComplete
+    return lastGapEnd
   }
 
   private mutating func read(_ edition: Edition, from offset: Int64) throws -> LogPiece {

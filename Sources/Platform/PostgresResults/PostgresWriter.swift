@@ -106,13 +106,12 @@ public final class PostgresWriter: ResultWriter {
     }
   }
 
-  /// A partition has no target before its first claim. The log was checked when its generation was created.
   private func gaps(before logs: [PartitionName: Range<Int64>]) throws(DatabaseError) -> [PartitionName] {
     let cut = logs.filter { LogGap.isForbidden(before: $0.value, of: $0.key, acceptsGap) }
     if cut.isEmpty { return [] }
     let sql: String = """
       SELECT c.partition FROM cursor c JOIN unnest($1::bigint[], $2::bigint[]) AS g(partition, start) USING (partition)
-      WHERE c.target IS NOT NULL AND c.next < g.start
+      WHERE c.next < g.start
       """
     let partitions = PostgresArray(cut.map { Int64(numbers.number(of: $0.key)) })
     let rows = try connection().run(sql, partitions.bytes, PostgresArray(cut.map(\.value.lowerBound)).bytes)

@@ -84,7 +84,7 @@ struct Generation {
         }
         log = current
       }
-      if mayHaveGap, try hasGap(connection, before: log) { throw refusal }
+      if mayHaveGap, try Cursor.read(connection)?.next ?? 0 < log.lowerBound { throw refusal }
       return try take(connection, sink, counts[partition.topic], log, folder)
     }
     try beginSyncs(of: connection)
@@ -92,11 +92,11 @@ struct Generation {
     return Generation(number: number, connection: connection, cursor: cursor)
   }
 
-  /// An operator who has ordered a rebuild has already accepted the log.
-  private static func hasGap(_ connection: Connection, before log: Range<Int64>) throws(DatabaseError) -> Bool {
-    guard let cursor = try Cursor.read(connection) else { return true }
-    guard cursor.next < log.lowerBound else { return false }
-    return try connection.integer("PRAGMA user_version") != 0
+  /// Withdraws an operator's order. With a negative version, the file is continued while a rebuild would lose results.
+  func cancelRebuild(of sink: Sink) throws(DatabaseError) -> DatabaseError {
+    try connection.execute("PRAGMA user_version = \(-sink.version)")
+    let message: String = "the rebuild is cancelled, because the log has lost events since it was ordered"
+    return DatabaseError(code: 1, message: message, context: connection.path)
   }
 
   /// Notes that this owner begins to write the next record. The note outlasts a crash, unlike the write.

@@ -80,6 +80,11 @@ public final class PartitionFile {
           if generation.cursor.next > log.upperBound { try generation.markDiverged() }
           let isOnlyCopy = OnlyCopy.applies(to: partition, log: log, isCompacted: isCompacted)
           if isOnlyCopy, !rebuild, try generation.isUsable(by: sink) { throw generation.refusal(of: sink) }
+          if LogGap.isForbidden(before: log, of: partition, acceptsGap),
+            try generation.connection.integer("PRAGMA user_version") == 0
+          {
+            throw try generation.cancelRebuild(of: sink)
+          }
           guard let next = try generation.next(sink, partition, counts, log, folder) else { continue }
           generation = next
         }

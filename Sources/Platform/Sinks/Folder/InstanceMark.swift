@@ -24,6 +24,12 @@ public struct InstanceMark: Sendable {
   /// Whether another process has started since. True also if the mark could not be written, and nobody can know.
   public var isReplaced: Bool { !isWritten || SmallFile.text(of: path) != mark }
 
+  /// Those that have ever started in this directory.
+  package static func instances(of sink: Sink, in directory: String) -> [Int] {
+    let names: [String] = (try? SinkDirectory(directory, sink).names()) ?? []
+    return names.filter { $0.hasPrefix("instance-") }.compactMap { Int($0.dropFirst("instance-".count)) }
+  }
+
   /// The paths of the marks of those instances that last started with release 0.5 or older.
   package static func oldPaths(of sink: Sink, in directory: String) -> [String] {
     let folder = SinkDirectory(directory, sink)

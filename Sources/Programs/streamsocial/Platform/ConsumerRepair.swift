@@ -33,15 +33,17 @@ enum ConsumerRepair {
       return .success
     }
     if case .files(let directory) = place { DeferredRebuild(sink, in: directory).cancel() }
-    let count = try place.rebuild(sink)
-    // Partitions whose files are lost have no generation that could be ordered to rebuild.
+    // First, or the consumer would cancel the rebuild. It also covers lost files, which cannot be ordered to rebuild.
     if case .files(let directory) = place, arguments[ResultOptions.partialLog],
       LocalFiles.names(in: "\(directory)/\(sink.rawValue)") != nil
     {
       try PartialLog.request(for: [sink], in: directory)
+      _ = try place.rebuild(sink)
       Terminal.print("\(sink.rawValue) reads all partitions again from their start.")
       return .success
     }
+    let count = try place.rebuild(sink)
+    if arguments[ResultOptions.partialLog] { try place.database?.acceptGaps(for: sink) }
     guard count > 0 else { throw ClusterError(.notPossible, "\(sink.rawValue) has no results in \(place) yet") }
     Terminal.print("\(sink.rawValue) reads \(count) partitions again from their start.")
     if place.database != nil { Terminal.print("To see its progress: " + Shell.command("results") + ResultOptions.words(arguments)) }
