@@ -8,9 +8,11 @@ import Postgres
 struct VerifiedMark {
   let schema: String
 
-  /// Changes with a clean restart, during which another server may have been the primary, and with a restored dump.
+  /// Changes with a clean restart, during which another server may have been the primary, and with a restored dump
+  /// or a copied database. A copy keeps the table's OID, but not its path.
   /// Citus evaluates it on the worker only in a `SELECT`.
-  private static let incarnation = "format('%s %s', extract(epoch FROM pg_postmaster_start_time()), tableoid)"
+  private static let incarnation =
+    "format('%s %s %s', extract(epoch FROM pg_postmaster_start_time()), tableoid, pg_relation_filepath(tableoid))"
 
   /// Nil unless the server's current incarnation is marked. Throws on a standby, and if the table is missing.
   func incarnation(on server: PostgresConnection) throws(DatabaseError) -> String? {
