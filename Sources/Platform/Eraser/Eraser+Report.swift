@@ -23,6 +23,8 @@ extension Eraser {
     /// The folders with SQLite results of a platform that now uses PostgreSQL.
     package var formerResults: [String] = []
     package var otherPlatforms = OtherPlatforms()
+    /// The partitions of `user-actions` that have lost events. Deletions among those events cannot be carried out.
+    package var partitionsWithGaps: [String] = []
 
     /// The addresses of the buckets in which the erased records stay as old versions.
     package var bucketsWithVersions: [String] {
@@ -65,6 +67,11 @@ extension Eraser {
         places.append(
           "in the SQLite files of \(formerResults.joined(separator: ", ")). "
             + "Delete these folders if the platform now uses only PostgreSQL")
+      }
+      if !partitionsWithGaps.isEmpty {
+        places.append(
+          "in the log, if the deletion was among the events that \(partitionsWithGaps.joined(separator: ", ")) lost "
+            + "to retention, compaction or DeleteRecords. Send such a deletion again, and repeat the erasure")
       }
       places += otherPlatforms.exceptions
       return places.isEmpty ? "" : ", except " + places.joined(separator: ". It also remains ")

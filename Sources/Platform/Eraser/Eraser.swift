@@ -65,11 +65,19 @@ package struct Eraser: Sendable {
       let folders = Sink.allCases.map { SinkDirectory(options.directory, $0) }
       report.formerResults = try folders.filter { try !$0.generations().isEmpty }.map(\.path)
     }
+    report.partitionsWithGaps = try partitionsWithGaps(counts, in: site)
     // A standby has copies of its source's groups.
     if !site.isStandby { report.otherPlatforms = try OtherPlatforms(beside: options, in: cluster) }
     // An erasure may take hours.
     try site.checkDeadLetters()
     return report
+  }
+
+  /// Each erasure archives the partitions with a new gap, so their editions know all gaps up to the last cut.
+  private func partitionsWithGaps(_ counts: PartitionCounts, in logs: any Logs) throws -> [String] {
+    try PartitionNumbers(counts).names
+      .filter { try $0.topic == .userActions && Edition.newest(of: $0, in: logs)?.completeSince ?? 0 > 0 }
+      .map { "\(LogName.events($0))" }
   }
 
   /// Throws unless a standby has all that its journal covers. The journal follows even if other topics have stopped.

@@ -136,6 +136,7 @@ enum EraseCommand {
       "reports_with_evidence": report.reportsWithEvidence.json,
       "clusters_with_detached_bucket": report.clustersWithDetachedBucket.json,
       "former_buckets": report.formerBuckets.json, "former_results": report.formerResults.json,
+      "partitions_with_gaps": report.partitionsWithGaps.json,
       "other_platform_groups": report.otherPlatforms.groups.json,
       "other_platform_topics": report.otherPlatforms.topics.json,
       "other_platform_schemas": report.otherPlatforms.schemas.json,
