@@ -4,6 +4,7 @@ import contextlib
 import json
 import shutil
 import signal
+import socket
 import subprocess
 import time
 
@@ -101,8 +102,8 @@ class Site:
     def delete_a_post(self):
         self.apply({"type": "delete", "user_id": 3, "post_id": self.apply(post(3, "quincelane"))["post_id"]})
 
-    def erase(self):
-        self.machine.ok("erase", "--now", "--timeout", 60, "-b", self.broker.bootstrap)
+    def erase(self, *words):
+        return self.machine.ok("erase", "--now", "--timeout", 60, "-b", self.broker.bootstrap, *words)
 
     def log(self):
         return (self.views / "timeline.log").read_text()
@@ -173,6 +174,56 @@ def test_lost_views_are_not_rebuilt_without_a_block(site, lose):
     assert site.texts() is None
     site.machine.ok("rebuild", "timeline", "--partial-log")
     until(lambda: site.texts() is not None, 60, "the gap is accepted")
+
+
+@pytest.mark.parametrize("site", ["postgres"], indirect=True)
+def test_a_copied_database_is_checked_like_a_restored_one(site):
+    until(lambda: site.server.sql("TABLE streamsocial_platform.verified"), 60, "the primary is verified")
+    site.machine.down()
+    site.server.sql("CREATE DATABASE backup TEMPLATE social OWNER social", "postgres")
+    site.server.sql("DROP DATABASE social", "postgres")
+    site.server.sql("ALTER DATABASE backup RENAME TO social", "postgres")
+    # No consumer commits this record's offset, which would reveal the copy, too.
+    producer = confluent_kafka.Producer({"bootstrap.servers": site.broker.bootstrap})
+    producer.produce("user-actions", b"possibly a block")
+    assert producer.flush(30) == 0
+    site.delete_records(site.end())
+    site.machine.up()
+    until(site.refusals, 60, "the consumer refuses the gap")
+    assert site.texts() is None
+
+
+def test_the_option_does_not_outlive_a_failed_start(site):
+    site.back_up()
+    site.block()
+    site.truncate()
+    site.restore()
+    until(site.refusals, 60, "the consumer refuses the gap")
+    site.machine.down()
+    refusals = site.refusals()
+    with socket.create_server(("127.0.0.1", site.gateway.port)):
+        words = ["-b", site.broker.bootstrap, "--gateway-port", site.gateway.port]
+        assert "is taken" in site.machine.command("platform", "--partial-log", *words).error
+    site.machine.up()
+    until(lambda: site.refusals() > refusals or site.texts() is not None, 60, "the consumer has reached the gap")
+    assert site.texts() is None
+
+
+def test_a_start_withdraws_the_option_that_no_consumer_has_received(site):
+    site.block()
+    site.truncate()
+    site.machine.down()
+    shutil.rmtree(site.views / "timeline")
+    # A consumer cannot start while a folder has the name of its log.
+    (log := site.views / "timeline.log").unlink()
+    log.mkdir()
+    words = ["-b", site.broker.bootstrap, "--gateway-port", site.gateway.port]
+    assert site.machine.command("platform", "--partial-log", *words).code != 0
+    assert (site.views / "timeline/partial-log-wanted-1").exists()
+    log.rmdir()
+    site.machine.up()
+    until(lambda: site.refusals() or site.texts() is not None, 60, "the consumer has reached the gap")
+    assert site.texts() is None
 
 
 def test_the_option_does_not_accept_later_gaps(site):
@@ -253,3 +304,16 @@ def test_erasure_removes_text_whose_deletion_the_log_has_lost(site):
     site.erase()
     assert not places(["quincelane"], site.machine.directory)
     assert not places(["quincelane"], site.broker.directory)
+
+
+def test_erasure_reports_archived_text_whose_deletion_the_log_has_lost(site):
+    deletion = {"type": "delete", "user_id": 4, "post_id": site.apply(post(4, "medlarway"))["post_id"]}
+    site.delete_a_post()
+    assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == []
+    site.apply(deletion)
+    site.truncate()
+    assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == ["user-actions-0"]
+    assert "is erased, except in the log" in site.erase()
+    site.apply(deletion)
+    site.erase()
+    assert not places(["medlarway"], site.broker.directory)

@@ -1,8 +1,6 @@
 import Database
 import Erasure
 import Libc
-import Postgres
-import PostgresResults
 import Sinks
 import Social
 import Synchronization
@@ -12,6 +10,14 @@ import Synchronization
 /// It covers only the offsets that the log had then. So it reaches a supervised consumer as a file, which the consumer
 /// deletes, and not as an option, which each restart would repeat.
 package final class PartialLog: Sendable {
+  /// The content of a request's file.
+  private enum Origin: String {
+    /// Applies only to that start of the platform.
+    case start
+    /// Waits for the consumer, like the rebuild itself.
+    case rebuild
+  }
+
   private struct State {
     var isRequested: Bool
     var acceptedEnds: [PartitionName: Int64] = [:]
@@ -25,14 +31,27 @@ package final class PartialLog: Sendable {
     state = Mutex(State(isRequested: isRequested))
   }
 
-  /// Takes effect within seconds, or at the consumers' next start.
-  package static func request(for sinks: [Sink], in directory: String) throws(DatabaseError) {
-    for sink in sinks {
-      SinkDirectory(directory, sink).create()
-      for instance in Set(InstanceMark.instances(of: sink, in: directory) + [1]) {
-        try FolderNote(path: path(sink, instance, directory)).write(["--partial-log"])
+  /// Takes effect within seconds, or at the consumer's next start.
+  package static func requestForRebuild(of sink: Sink, in directory: String) throws(DatabaseError) {
+    for note in notes(of: sink, in: directory) { try note.write([Origin.rebuild.rawValue]) }
+  }
+
+  /// Replaces the requests of an earlier start that no consumer has received.
+  package static func setForStart(isRequested: Bool, in directory: String) throws(DatabaseError) {
+    for sink in Sink.allCases {
+      if isRequested { SinkDirectory(directory, sink).create() }
+      for note in notes(of: sink, in: directory) where try note.lines() != [Origin.rebuild.rawValue] {
+        if isRequested {
+          try note.write([Origin.start.rawValue])
+        } else if unlink(note.path) != 0, errno != ENOENT {
+          throw .unreadable(note.path, reason: errorText())
+        }
       }
     }
+  }
+
+  private static func notes(of sink: Sink, in directory: String) -> [FolderNote] {
+    Set(InstanceMark.instances(of: sink, in: directory) + [1]).map { FolderNote(path: path(sink, $0, directory)) }
   }
 
   private static func path(_ sink: Sink, _ instance: Int, _ directory: String) -> String {
@@ -56,28 +75,5 @@ package final class PartialLog: Sendable {
 
   func accepts(gapIn partition: PartitionName, before end: Int64) -> Bool {
     state.withLock { end <= $0.acceptedEnds[partition] ?? 0 } || isRequested
-  }
-}
-
-/// The consumers of all machines build a generation, so its consent is in the database, as a comment on its cursors.
-extension PostgresStore {
-  private static let consent: String = "partial-log"
-
-  /// Applies to the generations that are being built.
-  package func acceptGaps(for sink: Sink) throws(DatabaseError) {
-    for generation in try generations(of: sink) where !generation.isReady {
-      try pool.with(primary: true) { server throws(DatabaseError) in
-        try server.execute("COMMENT ON TABLE \(generation.schema).cursor IS '\(Self.consent)'")
-      }
-    }
-  }
-
-  func acceptsGaps(whileBuilding generation: PostgresGeneration) throws(DatabaseError) -> Bool {
-    let current: [PostgresGeneration] = try generations(of: generation.sink)
-    guard current.contains(where: { $0.number == generation.number && !$0.isReady }) else { return false }
-    let sql: String = "SELECT coalesce(obj_description(to_regclass($1::text), 'pg_class'), '')"
-    return try pool.with { server throws(DatabaseError) in
-      try server.run(sql, "\(generation.schema).cursor".parameter).text(0) == Self.consent
-    }
   }
 }

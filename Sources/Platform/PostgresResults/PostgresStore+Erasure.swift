@@ -39,29 +39,6 @@ extension PostgresStore {
     try? server.execute("VACUUM FULL pg_catalog.pg_statistic")
   }
 
-  package func lastCleaning() throws(DatabaseError) -> [UInt8] { try comment(on: "platform") }
-  package func noteCleaning(_ note: [UInt8]) throws(DatabaseError) { try setComment(note, on: "platform") }
-
-  package func deletionCheckpoint() throws(DatabaseError) -> [UInt8] { try comment(on: "generation") }
-  package func saveDeletionCheckpoint(_ value: [UInt8]) throws(DatabaseError) {
-    try setComment(value, on: "generation")
-  }
-
-  private func comment(on table: String) throws(DatabaseError) -> [UInt8] {
-    let sql = "SELECT coalesce(obj_description(to_regclass($1::text), 'pg_class'), '')"
-    let note = try pool.with { server throws(DatabaseError) in try server.run(sql, "\(catalog).\(table)".parameter) }
-    return Array(note.text(0).utf8)
-  }
-
-  /// Notes are comments, because a new table or column would stop the subscribers of a logical replication.
-  private func setComment(_ note: [UInt8], on table: String) throws(DatabaseError) {
-    let text = String(decoding: note, as: UTF8.self)
-    try change { server throws(DatabaseError) in
-      let literal = try server.run("SELECT quote_literal($1::text)", text.parameter).text(0)
-      try server.execute("COMMENT ON TABLE \(catalog).\(table) IS \(literal)")
-    }
-  }
-
   private func eachGeneration(
     of sink: Sink?, _ server: PostgresConnection,
     _ body: (PostgresGeneration, PostgresConnection) throws(DatabaseError) -> Void

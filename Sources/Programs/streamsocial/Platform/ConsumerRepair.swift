@@ -37,7 +37,7 @@ enum ConsumerRepair {
     if case .files(let directory) = place, arguments[ResultOptions.partialLog],
       LocalFiles.names(in: "\(directory)/\(sink.rawValue)") != nil
     {
-      try PartialLog.request(for: [sink], in: directory)
+      try PartialLog.requestForRebuild(of: sink, in: directory)
       _ = try place.rebuild(sink)
       Terminal.print("\(sink.rawValue) reads all partitions again from their start.")
       return .success

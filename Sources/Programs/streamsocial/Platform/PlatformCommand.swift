@@ -119,7 +119,8 @@ enum PlatformCommand {
   /// Its processes on this machine.
   static func platform(_ options: PlatformOptions, _ arguments: Arguments) throws -> LocalPlatform {
     let platform = try LocalPlatform(options) { url in await WorkerThread.run { hasStarted(url) } }
-    if arguments[ResultOptions.partialLog] { try PartialLog.request(for: Sink.allCases, in: options.directory.path) }
+    let acceptsPartialLog: Bool = arguments[ResultOptions.partialLog]
+    platform.beforeLaunch { try PartialLog.setForStart(isRequested: acceptsPartialLog, in: options.directory.path) }
     return platform
   }
 
