@@ -13,6 +13,7 @@ from typing import Any
 
 import confluent_kafka
 
+from support.consumers import group_consumer
 from support.ports import free_port
 from support.services.postgres import Postgres, address
 from support.protocol.transactions import read_committed
@@ -110,7 +111,7 @@ def write_transactions(build: Build) -> confluent_kafka.Producer:
 
 def consumer(build: Build, group: str, more: dict[str, object] | None = None) -> confluent_kafka.Consumer:
     settings = {"group.id": group, "auto.offset.reset": "earliest", "enable.auto.commit": False, "log_level": 0}
-    return confluent_kafka.Consumer({"bootstrap.servers": build.servers, **settings, **(more or {})})
+    return group_consumer({"bootstrap.servers": build.servers, **settings, **(more or {})})
 
 
 def read_as_member(build: Build, protocol: str, count: int) -> list[bytes]:

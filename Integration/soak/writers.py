@@ -5,15 +5,14 @@ import time
 
 import confluent_kafka
 
+from support.consumers import FREQUENT_REFRESH
+
 # Longer than any accident, so every record is acknowledged in the end.
 DELIVERY_LIMIT = 300
 
 
 def client_settings(servers, **more):
-    # librdkafka 2.16 can lose its only request for a topic's metadata when it replaces the bootstrap addresses by the
-    # brokers. A member would then join only after the next refresh, by default five minutes later.
-    refresh = {"topic.metadata.refresh.interval.ms": 5000}
-    return {"bootstrap.servers": servers, "reconnect.backoff.max.ms": 500, "log_level": 2, **refresh, **more}
+    return {"bootstrap.servers": servers, "reconnect.backoff.max.ms": 500, "log_level": 2, **FREQUENT_REFRESH, **more}
 
 
 def read_all(servers, topic, partitions, handle):

@@ -8,6 +8,7 @@ import urllib.request
 
 import confluent_kafka
 
+from ..consumers import group_consumer
 from ..ports import free_port
 from ..waiting import until
 
@@ -61,7 +62,7 @@ class Users:
         self.producer = confluent_kafka.Producer(
             {"bootstrap.servers": servers, "acks": "all", "linger.ms": 5, "topic.metadata.refresh.interval.ms": 500}
         )
-        self.consumer = confluent_kafka.Consumer(
+        self.consumer = group_consumer(
             {
                 "bootstrap.servers": servers, "group.id": group, "auto.offset.reset": "earliest",
                 "auto.commit.interval.ms": 500,

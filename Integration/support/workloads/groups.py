@@ -7,6 +7,7 @@ from typing import Any
 import confluent_kafka
 
 from ..cluster import Cluster
+from ..consumers import group_consumer
 from ..waiting import until
 
 
@@ -24,7 +25,7 @@ class Group:
         own = {"group.id": self.name, "group.protocol": protocol, "auto.offset.reset": "earliest"}
         own |= {"heartbeat.interval.ms": "200"} if protocol == "classic" else {}
         own |= {name.replace("_", "."): value for name, value in settings.items()}
-        self.members.append(confluent_kafka.Consumer({"bootstrap.servers": self.cluster.bootstrap} | own))
+        self.members.append(group_consumer({"bootstrap.servers": self.cluster.bootstrap} | own))
         self.members[-1].subscribe([topic])
         return self.members[-1]
 

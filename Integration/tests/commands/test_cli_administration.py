@@ -4,11 +4,11 @@ import json
 import pathlib
 import subprocess
 
-import confluent_kafka
 import pytest
 
 from support.cluster import BROKERS
 from support.commands import ok, run
+from support.consumers import group_consumer
 from support.waiting import until
 
 
@@ -62,7 +62,7 @@ def test_members_are_shown_and_not_disturbed(cluster, cli, topic):
     """While the group has a member, seek and delete are rejected, and the error names the member."""
     group = f"{topic}-busy"
     produced(cli, topic)
-    member = confluent_kafka.Consumer({
+    member = group_consumer({
         "bootstrap.servers": cluster.bootstrap, "group.id": group, "client.id": "somebody", "auto.offset.reset": "earliest",
         "enable.auto.commit": False,
     })

@@ -5,6 +5,7 @@ import contextlib
 import confluent_kafka
 import pytest
 
+from support.consumers import group_consumer
 from support.platform.gateway import post
 from support.ports import free_port
 from support.regions import mirror
@@ -21,7 +22,7 @@ def texts(machine):
 
 def start_unrelated_consumer(stack, cluster):
     cluster.create_topic("orders", 1, 1)
-    consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "notifications-mail-2"})
+    consumer = group_consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "notifications-mail-2"})
     stack.callback(consumer.close)
     consumer.subscribe(["orders"])
     until(lambda: consumer.poll(0.1) is None and consumer.assignment(), 60, "another application has joined")

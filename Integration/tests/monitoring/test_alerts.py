@@ -7,6 +7,7 @@ import time
 import confluent_kafka
 import pytest
 
+from support.consumers import group_consumer
 from support.waiting import until
 from support.monitoring.watching import Watch, alert_settings, commit
 
@@ -158,7 +159,7 @@ def test_groups_stop_making_progress(cluster, watch, stopped_group):
         commit(cluster, stopped_group, "watched", offset)
         watch.await_round()
     commit(cluster, "stalled", "watched", 5)
-    consumer = confluent_kafka.Consumer(
+    consumer = group_consumer(
         {"bootstrap.servers": cluster.bootstrap, "group.id": "stalled", "enable.auto.commit": False}
     )
     consumer.subscribe(["watched"])

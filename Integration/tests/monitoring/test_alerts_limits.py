@@ -12,6 +12,7 @@ import time
 import confluent_kafka
 import pytest
 
+from support.consumers import group_consumer
 from support.protocol.frames import record_batch
 from support.waiting import until
 from support.monitoring.watching import Watch, alert_settings
@@ -76,7 +77,7 @@ def test_a_group_falls_behind(cluster, topic):
             producer.produce(topic, b"event", partition=0)
             producer.poll(0)
 
-    consumer = confluent_kafka.Consumer(
+    consumer = group_consumer(
         {
             "bootstrap.servers": cluster.bootstrap, "group.id": "falls-behind", "enable.auto.commit": False,
             "auto.offset.reset": "earliest",

@@ -11,6 +11,7 @@ import pytest
 
 from support.api import API
 from support.cluster import Cluster, CommandFailed
+from support.consumers import group_consumer
 from support.monitoring.dashboard import Dashboard
 from support.paths import ROOT
 from support.ports import free_port
@@ -121,7 +122,7 @@ def test_group_detail_has_its_partitions(api, cluster, topic):
 def test_groups_of_the_newer_protocol_are_not_dead(api, cluster, topic):
     """KIP-848: DescribeGroups reports such groups as dead, without members."""
     produce(cluster, topic, awkward_records(2)[:10])
-    consumer = confluent_kafka.Consumer(
+    consumer = group_consumer(
         {
             "bootstrap.servers": cluster.bootstrap, "group.id": "modern", "group.protocol": "consumer",
             "auto.offset.reset": "earliest",
@@ -317,7 +318,7 @@ def test_offsets_are_reset(api, cluster, topic):
     assert api.post(path, {"to": "yesterday"}).status == 400
     assert api.post(path, {"to": "latest", "topic": "another"}).status == 404
     # Members would overwrite the offsets with their commits.
-    consumer = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "again"})
+    consumer = group_consumer({"bootstrap.servers": cluster.bootstrap, "group.id": "again"})
     consumer.subscribe([topic])
     until(lambda: consumer.poll(0.1) or consumer.assignment(), 60, "the group has a member")
     answer = api.post(path, {"to": "earliest"})

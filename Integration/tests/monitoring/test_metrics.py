@@ -8,6 +8,7 @@ import subprocess
 import confluent_kafka
 import pytest
 
+from support.consumers import group_consumer
 from support.monitoring import metrics
 from support.protocol import frames
 from support.protocol.frames import record_batch
@@ -289,7 +290,7 @@ def test_records_that_a_topic_refuses_are_counted(cluster, topic):
 def test_groups_are_seen_by_their_coordinator(cluster, topic):
     prefix = "kafka_coordinator_group_groupmetadatamanager_"
     before = total(cluster, prefix + "numgroups")
-    consumer = confluent_kafka.Consumer(
+    consumer = group_consumer(
         {"bootstrap.servers": cluster.bootstrap, "group.id": f"group-of-{topic}", "auto.offset.reset": "earliest"}
     )
     consumer.subscribe([topic])

@@ -9,6 +9,7 @@ import urllib.parse
 import pytest
 from confluent_kafka import Consumer, KafkaError, KafkaException, Producer, TopicPartition
 
+from support.consumers import group_consumer
 from support.monitoring import metrics
 from support.monitoring.dashboard import Dashboard
 from support.ports import free_port
@@ -101,7 +102,7 @@ def traffic(cluster, prometheus):
         return prometheus.value('sum(rate(kafka_server_brokertopicmetrics_messagesin_total{topic="watched"}[4s]))')
 
     until(send, 60, "Prometheus sees a rate of records")
-    reader = Consumer(
+    reader = group_consumer(
         {"bootstrap.servers": cluster.bootstrap, "group.id": "watchers", "auto.offset.reset": "earliest"}
     )
     reader.subscribe(["watched"])

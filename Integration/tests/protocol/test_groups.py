@@ -10,6 +10,7 @@ import kafka
 from confluent_kafka import ConsumerGroupTopicPartitions, TopicPartition
 from confluent_kafka.admin import AdminClient
 
+from support.consumers import group_consumer
 from support.workloads.clients import BY_NAME
 from support.waiting import until
 
@@ -35,7 +36,7 @@ def share_out(members, shares, step):
 
 
 def confluent_member(cluster, group, topic):
-    consumer = confluent_kafka.Consumer(
+    consumer = group_consumer(
         {
             "bootstrap.servers": cluster.bootstrap,
             "group.id": group,

@@ -6,10 +6,10 @@ import subprocess
 import time
 from collections.abc import Callable
 
-import confluent_kafka
 import pytest
 
 from support.cluster import Cluster
+from support.consumers import group_consumer
 from support.paths import PLATFORM
 from support.platform.gateway import GatewayClient, post
 from support.platform.platform_processes import Consumer, Gateway
@@ -62,7 +62,7 @@ def test_a_gateway_accepts_no_event_while_an_old_consumer_runs(
     cluster.create_topic("posts", partitions=1, replication_factor=1)
     names = {"group.id": "timeline-0a1b-1", "client.id": "streamsocial-timeline@web-1/5f3a09c2"}
     with contextlib.ExitStack() as stack:
-        old = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap} | names)
+        old = group_consumer({"bootstrap.servers": cluster.bootstrap} | names)
         stack.callback(old.close)
         old.subscribe(["posts"])
         until(lambda: old.poll(0.1) is None and old.assignment(), 60, "the old consumer has joined")
@@ -170,7 +170,7 @@ def test_a_running_gateway_notices_an_old_consumer_that_resumes_after_a_pause(
     with contextlib.ExitStack() as stack:
         gateway = Gateway(cluster.bootstrap, tmp_path, "--create-topics")
         stack.callback(gateway.kill)
-        old = confluent_kafka.Consumer({"bootstrap.servers": cluster.bootstrap} | names)
+        old = group_consumer({"bootstrap.servers": cluster.bootstrap} | names)
         stack.callback(old.close)
         old.subscribe(["user-actions"])
         until(lambda: old.poll(0.1) is None and old.assignment(), 60, "the old consumer has joined")

@@ -7,6 +7,7 @@ import confluent_kafka
 import pytest
 
 from support.cluster import Cluster, CommandFailed
+from support.consumers import group_consumer
 from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
@@ -49,7 +50,7 @@ def written(client):
 
 def read(client):
     """The first record, or the error's code."""
-    consumer = confluent_kafka.Consumer({**client, "group.id": "readers", "auto.offset.reset": "earliest"})
+    consumer = group_consumer({**client, "group.id": "readers", "auto.offset.reset": "earliest"})
     consumer.subscribe(["posts"])
     message = consumer.poll(30)
     consumer.close()

@@ -90,7 +90,7 @@ public final class Consumer: Sendable {
         ClientSetting("enable.auto.commit", "true"), ClientSetting("auto.commit.interval.ms", "500"),
         ClientSetting("enable.auto.offset.store", "false"), ClientSetting("auto.offset.reset", start.rawValue),
         ClientSetting("enable.partition.eof", "true"), ClientSetting("session.timeout.ms", "10000"),
-        ClientSetting("heartbeat.interval.ms", "1000"),
+        ClientSetting("heartbeat.interval.ms", "1000"), .boundsJoinDelay,
       ] + settings, security)
     try queue.subscribe(as: group)
   }

@@ -357,3 +357,9 @@ extension rd_kafka_message_t {
     return source == RD_KAFKA_TIMESTAMP_NOT_AVAILABLE ? -1 : time
   }
 }
+
+extension ClientSetting {
+  /// A member waits for a Metadata response before it joins. librdkafka drops that request if it closes its bootstrap
+  /// connections meanwhile, and the member then waits for the next periodic refresh, by default for five minutes.
+  static let boundsJoinDelay: ClientSetting = ClientSetting("topic.metadata.refresh.interval.ms", "10000")
+}

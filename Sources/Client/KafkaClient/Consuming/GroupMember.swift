@@ -73,6 +73,7 @@ public final class GroupMember: Sendable {
         ClientSetting("group.instance.id", instanceID), ClientSetting("session.timeout.ms", "6000"),
         ClientSetting("heartbeat.interval.ms", "1000"), ClientSetting("enable.auto.commit", "false"),
         ClientSetting("enable.auto.offset.store", "false"), ClientSetting("auto.offset.reset", "error"),
+        .boundsJoinDelay,
       ] + settings, security)
     try queue.subscribe(as: group)
   }
