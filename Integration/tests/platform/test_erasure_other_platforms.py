@@ -143,7 +143,7 @@ def test_a_forgotten_prefix_is_refused_and_status_suggests_it(start_platform):
     words = shlex.split(until(lambda: status_after("To erase it: "), 90, "status shows the deletion"))[1:]
     commands.ok(PROGRAM, *words)
     assert places(["quincelane"], prefixed.directory) == {}
-    scope = until(lambda: status_after("every deletion is erased"), 90, "status shows the erasure")
+    scope = until(lambda: status_after("every deletion in the log is erased"), 90, "status shows the erasure")
     assert scope == " from this platform's topics and current views."
     assert "olivetag" in plain.ok("consume", "user-actions", "-e", "-b", plain.brokers)
 

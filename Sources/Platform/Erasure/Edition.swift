@@ -31,7 +31,11 @@ package struct Cutoff: Sendable, Equatable {
     // Somebody has deleted more, so nothing can be compared.
     if try offset < logs.offset(of: log, at: .start) { return true }
     guard try offset < logs.offset(of: log, at: .stable) else { return false }
-    return try logs.records(of: log, at: offset..<offset + 1).first?.value == Self.probe(id, isCut: true)
+    guard let record = try logs.records(of: log, at: offset..<offset + 1).first else {
+      // After compaction, nothing can be compared either. A new edition would otherwise replace the only copy.
+      return try logs.read(log, from: offset).hasHoles
+    }
+    return record.value == Self.probe(id, isCut: true)
   }
 }
 

@@ -168,13 +168,14 @@ package struct ErasurePass {
       var log = try EventLog(forErasing: partition, in: site)
       // What the log itself has is not erased, even if the journal of a promoted standby says so.
       let erased = min(journal.erasedBelow[partition] ?? 0, log.start)
-      // Deletions may be among the records that retention or DeleteRecords has removed since the last erasure.
-      if log.start > max(erased, log.edition?.cut.offset ?? 0) { withDeletions.insert(partition) }
+      let isTruncated: Bool = log.start > max(erased, log.edition?.cut.offset ?? 0)
       try deletions.beginPartition()
-      try log.each(in: min(log.first, cut.horizon)..<cut.horizon) { record in
+      let lastGapEnd: Int64? = try log.each(in: min(log.first, cut.horizon)..<cut.horizon) { record in
         guard try deletions.note(record, of: partition)?.needsErasure == true, record.offset >= erased else { return }
         withDeletions.insert(partition)
       }
+      // Deletions may be among the records that retention, compaction or DeleteRecords has removed.
+      if isTruncated || lastGapEnd != nil { withDeletions.insert(partition) }
     }
     let blanking = Blanking(deletions, now: plan.time)
     for (partition, cut) in cuts {

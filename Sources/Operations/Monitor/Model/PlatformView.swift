@@ -38,7 +38,8 @@ public struct PlatformView: Codable, Sendable, Equatable {
     /// For `status`. Nil if there is nothing to say.
     public func text(at now: Int64, isStandby: Bool, command: String) -> String? {
       guard let oldestDeletion else {
-        return isInUse ? "Erasure: every deletion is erased from this platform's topics and current views." : nil
+        return isInUse
+          ? "Erasure: every deletion in the log is erased from this platform's topics and current views." : nil
       }
       let age =
         "Erasure: the oldest deletion that is not erased is \(Phrase.time(Double(max(0, now - oldestDeletion)))) old."
