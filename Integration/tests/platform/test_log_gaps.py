@@ -21,6 +21,7 @@ from support.waiting import until
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 REFUSAL = "once with --partial-log"
+ACCEPTED = "SELECT description FROM pg_description WHERE description LIKE 'user-actions-0=%'"
 
 
 class Site:
@@ -90,13 +91,13 @@ class Site:
         topic = ConfigResource("topic", "user-actions", incremental_configs=entries)
         self.admin.incremental_alter_configs([topic])[topic].result(30)
 
-    def compact(self):
+    def compact(self, word="block", user=1):
         def is_compacted():
-            self.gateway.post(post(1, "newer"))
-            return "block" not in self.machine.ok("consume", "user-actions", "-e", "-b", self.broker.bootstrap)
+            self.gateway.post(post(user, "newer"))
+            return word not in self.machine.ok("consume", "user-actions", "-e", "-b", self.broker.bootstrap)
 
         self.configure({"cleanup.policy": "compact", "max.compaction.lag.ms": "500"})
-        until(is_compacted, 60, "the block is compacted away")
+        until(is_compacted, 60, "the event is compacted away")
         self.configure({"cleanup.policy": "delete"})
 
     def delete_a_post(self):
@@ -193,6 +194,7 @@ def test_a_copied_database_is_checked_like_a_restored_one(site):
     assert site.texts() is None
 
 
+@pytest.mark.parametrize("site", ["sqlite", "postgres"], indirect=True)
 def test_the_option_does_not_outlive_a_failed_start(site):
     site.back_up()
     site.block()
@@ -251,6 +253,57 @@ def test_a_rebuild_does_not_accept_later_gaps(site):
     until(lambda: site.texts() == ["sun"], 60, "the operator's consent applies")
 
 
+@pytest.mark.parametrize("site", ["postgres"], indirect=True)
+def test_a_refused_start_accepts_nothing_for_the_running_platform(site):
+    site.block()
+    site.wait_for_consumers(end := site.end())
+    site.machine.ok("pause", "timeline")
+    site.machine.ok("rebuild", "timeline", "-b", site.broker.bootstrap)
+    site.delete_records(end)
+    words = ["-b", site.broker.bootstrap, "--gateway-port", site.gateway.port]
+    assert "is in use" in site.machine.command("platform", "--partial-log", *words).error
+    site.machine.ok("resume", "timeline")
+    until(site.refusals, 60, "the rebuild stops")
+    assert site.texts() == []
+
+
+@pytest.mark.parametrize("site", ["sqlite", "postgres"], indirect=True)
+def test_a_pending_partial_rebuild_does_not_accept_later_gaps(site):
+    site.machine.ok("pause", "timeline")
+    site.machine.ok("rebuild", "timeline", "--partial-log")
+    site.gateway.post({"type": "block", "user_id": 1, "target_id": 2})
+    site.delete_records(site.end())
+    site.machine.ok("kill", "timeline")
+    generations = 2 if site.server else 1
+    until(lambda: site.refusals() >= generations, 60, "the restarted consumer refuses the gap")
+
+
+@pytest.mark.parametrize("site", ["sqlite", "postgres"], indirect=True)
+def test_a_partial_rebuild_can_be_ordered_without_brokers(site):
+    site.truncate()
+    site.apply(post(2, "sun"))
+    site.machine.down()
+    site.machine.ok("rebuild", "timeline", "--partial-log", "-b", f"127.0.0.1:{free_port()}")
+    site.machine.up()
+    until(lambda: site.texts() == ["sun"], 60, "the views are rebuilt")
+
+
+@pytest.mark.parametrize("site", ["postgres"], indirect=True)
+def test_the_option_applies_to_all_machines_of_a_database(site):
+    site.back_up()
+    site.block()
+    site.truncate()
+    site.restore()
+    until(site.refusals, 60, "the consumer refuses the gap")
+    other = Machine(site.views.parent.with_name("other"), free_port(), site.broker.bootstrap, address(site.server.port))
+    try:
+        other.up("--partial-log")
+        until(lambda: site.server.sql(ACCEPTED), 60, "the database has the accepted offsets")
+        until(lambda: site.texts() is not None, 60, "the gap is accepted")
+    finally:
+        other.down()
+
+
 def test_a_running_repartition_stops_at_a_gap(site, tmp_path):
     words = [PROGRAM, "repartition", "--partitions", "2", "--to-prefix", "v2.", "-b", site.broker.bootstrap]
     errors = tmp_path / "errors"
@@ -306,14 +359,26 @@ def test_erasure_removes_text_whose_deletion_the_log_has_lost(site):
     assert not places(["quincelane"], site.broker.directory)
 
 
-def test_erasure_reports_archived_text_whose_deletion_the_log_has_lost(site):
+@pytest.mark.parametrize("is_compacted", [False, True])
+def test_erasure_reports_archived_text_whose_deletion_the_log_has_lost(site, is_compacted):
     deletion = {"type": "delete", "user_id": 4, "post_id": site.apply(post(4, "medlarway"))["post_id"]}
     site.delete_a_post()
     assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == []
     site.apply(deletion)
-    site.truncate()
+    if is_compacted:
+        site.compact(deletion["post_id"], user=4)
+    else:
+        site.truncate()
     assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == ["user-actions-0"]
     assert "is erased, except in the log" in site.erase()
     site.apply(deletion)
     site.erase()
     assert not places(["medlarway"], site.broker.directory)
+
+
+def test_erasure_keeps_the_archive_after_compaction_has_removed_the_cut(site):
+    site.delete_a_post()
+    site.erase()
+    site.compact("cut")
+    assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == ["user-actions-0"]
+    assert "rain" in site.machine.ok("consume", "user-actions-history", "-e", "-b", site.broker.bootstrap)

@@ -55,7 +55,7 @@ public struct ConsumerProcess: Sendable {
     self.directory = directory
     self.instance = instance
     self.createsTopics = createsTopics
-    partialLog = PartialLog(sink, instance: instance, in: directory, isRequested: false)
+    partialLog = PartialLog(sink, instance: instance, in: directory, hasOption: false)
   }
 
   /// Returns after `isStopped` returns true and all records that were read are written.
@@ -63,7 +63,7 @@ public struct ConsumerProcess: Sendable {
     say: @escaping @Sendable (String) -> Void, until isStopped: @escaping @Sendable () -> Bool
   ) async throws(ConsumerError) {
     var process: ConsumerProcess = self
-    process.partialLog = PartialLog(sink, instance: instance, in: directory, isRequested: acceptsPartialLog)
+    process.partialLog = PartialLog(sink, instance: instance, in: directory, hasOption: acceptsPartialLog)
     try await process.serve(say: say, until: isStopped)
   }
 
@@ -149,8 +149,9 @@ public struct ConsumerProcess: Sendable {
 
   private func consent(for membership: Membership) -> LogGap.Consent {
     { [partialLog, database] partition, end in
-      partialLog.accepts(gapIn: partition, before: end)
-        || membership.generation.flatMap { try? database?.acceptsGaps(whileBuilding: $0) } == true
+      if partialLog.accepts(gapIn: partition, before: end) { return true }
+      let shared: AcceptedGaps? = membership.generation.flatMap { try? database?.acceptedGaps(of: $0) }
+      return shared?.covers(gapIn: partition, before: end) == true
     }
   }
 

@@ -29,6 +29,7 @@ final class GenerationConsumers {
   /// By their groups.
   private var workers: [String: Worker] = [:]
   private var isPrepared = false
+  private var sharedGaps: AcceptedGaps?
   private var complaint: String?
   private var reachedAt = ContinuousClock.now
   /// Since when every look has succeeded.
@@ -99,6 +100,7 @@ final class GenerationConsumers {
       let others = members.filter { $0.part == process.sink.rawValue && $0.name != name }
       silent.remove(among: others, from: all.inUse.map(\.group), listened: .now - reachedSince)
       await follow(all.inUse)
+      await shareAcceptedGaps()
       if let failure = all.spellingProblem { report(failure) }
       return .milliseconds(all.last?.isReady == true ? 1000 : 250)
     } catch {
@@ -110,6 +112,15 @@ final class GenerationConsumers {
       if .now - reachedAt > Self.databaseTimeout { await stopAll() }
       return .milliseconds(250)
     }
+  }
+
+  /// After a failure, the next look tries again.
+  private func shareAcceptedGaps() async {
+    guard let gaps = process.partialLog.gaps, gaps != sharedGaps else { return }
+    let isStored: Bool = await WorkerThread.run { [store, process] in
+      (try? store.accept(gaps, for: process.sink)) != nil
+    }
+    if isStored { sharedGaps = gaps }
   }
 
   /// Blocks. Returns the sink's generations.
@@ -194,8 +205,6 @@ extension PostgresStore {
         do throws(SinkError) {
           try prepare(sink, counts: counts, cluster: cluster, mayBegin: isWhole || acceptsPartialLog)
         } catch { throw .results(error) }
-        guard acceptsPartialLog else { continue }
-        do throws(DatabaseError) { try acceptGaps(for: sink) } catch { throw .results(.database(error)) }
       }
     }
   }

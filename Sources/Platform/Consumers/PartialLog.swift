@@ -5,12 +5,11 @@ import Sinks
 import Social
 import Synchronization
 
-/// An operator's consent to continue without events that the log has lost.
+/// Brings `AcceptedGaps` to a consumer.
 ///
-/// It covers only the offsets that the log had then. So it reaches a supervised consumer as a file, which the consumer
-/// deletes, and not as an option, which each restart would repeat.
+/// A supervised consumer gets them as a file, which it deletes, and not as an option, which each restart would repeat.
 package final class PartialLog: Sendable {
-  /// The content of a request's file.
+  /// The first line of a request's file. The second has the gaps.
   private enum Origin: String {
     /// Applies only to that start of the platform.
     case start
@@ -19,61 +18,80 @@ package final class PartialLog: Sendable {
   }
 
   private struct State {
-    var isRequested: Bool
-    var acceptedEnds: [PartitionName: Int64] = [:]
+    /// The consumer has the option itself, and has not yet learned the log's end offsets.
+    var awaitsEnds: Bool
+    var gaps: AcceptedGaps?
   }
 
-  private let path: String
+  private let request: FolderNote
   private let state: Mutex<State>
 
-  init(_ sink: Sink, instance: Int, in directory: String, isRequested: Bool) {
-    path = Self.path(sink, instance, directory)
-    state = Mutex(State(isRequested: isRequested))
+  init(_ sink: Sink, instance: Int, in directory: String, hasOption: Bool) {
+    request = Self.request(sink, instance, directory)
+    state = Mutex(State(awaitsEnds: hasOption))
   }
 
   /// Takes effect within seconds, or at the consumer's next start.
-  package static func requestForRebuild(of sink: Sink, in directory: String) throws(DatabaseError) {
-    for note in notes(of: sink, in: directory) { try note.write([Origin.rebuild.rawValue]) }
+  package static func requestForRebuild(_ gaps: AcceptedGaps, of sink: Sink, in directory: String)
+    throws(DatabaseError)
+  {
+    for request in requests(of: sink, in: directory) { try request.write([Origin.rebuild.rawValue, gaps.text]) }
   }
 
   /// Replaces the requests of an earlier start that no consumer has received.
-  package static func setForStart(isRequested: Bool, in directory: String) throws(DatabaseError) {
+  package static func setForStart(_ gaps: AcceptedGaps?, in directory: String) throws(DatabaseError) {
     for sink in Sink.allCases {
-      if isRequested { SinkDirectory(directory, sink).create() }
-      for note in notes(of: sink, in: directory) where try note.lines() != [Origin.rebuild.rawValue] {
-        if isRequested {
-          try note.write([Origin.start.rawValue])
-        } else if unlink(note.path) != 0, errno != ENOENT {
-          throw .unreadable(note.path, reason: errorText())
+      if gaps != nil { SinkDirectory(directory, sink).create() }
+      for request in requests(of: sink, in: directory) {
+        if let gaps {
+          try request.write([Origin.start.rawValue, gaps.text])
+        } else if try request.lines().first == Origin.start.rawValue, unlink(request.path) != 0 {
+          throw .unreadable(request.path, reason: errorText())
         }
       }
     }
   }
 
-  private static func notes(of sink: Sink, in directory: String) -> [FolderNote] {
-    Set(InstanceMark.instances(of: sink, in: directory) + [1]).map { FolderNote(path: path(sink, $0, directory)) }
+  private static func requests(of sink: Sink, in directory: String) -> [FolderNote] {
+    Set(InstanceMark.instances(of: sink, in: directory) + [1]).map { request(sink, $0, directory) }
   }
 
-  private static func path(_ sink: Sink, _ instance: Int, _ directory: String) -> String {
-    SinkDirectory(directory, sink).path + "/partial-log-wanted-\(instance)"
+  private static func request(_ sink: Sink, _ instance: Int, _ directory: String) -> FolderNote {
+    FolderNote(path: SinkDirectory(directory, sink).path + "/partial-log-wanted-\(instance)")
   }
 
-  var isRequested: Bool { state.withLock { $0.isRequested } || access(path, F_OK) == 0 }
+  /// Includes a request that has just arrived. Nil without any.
+  var gaps: AcceptedGaps? { current().gaps }
 
-  /// Replaces a request with the log's current end offsets. The request remains if the brokers do not respond.
+  var isRequested: Bool {
+    let state: State = current()
+    return state.awaitsEnds || state.gaps != nil
+  }
+
+  /// Limits the consumer's own option to the log's current end offsets, as soon as the brokers respond.
   func resolve(_ counts: PartitionCounts, in logs: any Logs) {
-    guard isRequested else { return }
+    guard current().awaitsEnds else { return }
     var ends: [PartitionName: Int64] = [:]
     for number in 0..<counts[.userActions] {
       let partition = PartitionName(.userActions, number)
       guard let end = try? logs.offset(of: .events(partition), at: .end) else { return }
       ends[partition] = end
     }
-    state.withLock { $0 = State(isRequested: false, acceptedEnds: ends) }
-    unlink(path)
+    state.withLock { $0 = State(awaitsEnds: false, gaps: AcceptedGaps(below: ends).union($0.gaps ?? AcceptedGaps())) }
   }
 
   func accepts(gapIn partition: PartitionName, before end: Int64) -> Bool {
-    state.withLock { end <= $0.acceptedEnds[partition] ?? 0 } || isRequested
+    let state: State = current()
+    return state.awaitsEnds || state.gaps?.covers(gapIn: partition, before: end) == true
+  }
+
+  private func current() -> State {
+    state.withLock { state in
+      if let text = try? request.lines().last {
+        state.gaps = AcceptedGaps(text: text).union(state.gaps ?? AcceptedGaps())
+        unlink(request.path)
+      }
+      return state
+    }
   }
 }

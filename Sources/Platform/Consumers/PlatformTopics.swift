@@ -34,6 +34,21 @@ public enum PlatformTopics {
       systemEvents: counts[.systemEvents] ?? 0)
   }
 
+  /// All gaps that `user-actions` can have now. None if the topics do not exist yet.
+  package static func presentGaps(on bootstrapServers: String) async throws(ConsumerError) -> AcceptedGaps {
+    do throws(BrokerError) {
+      let admin: Admin = try await Admin.connect(to: bootstrapServers)
+      let count: Int32 = try await found(admin, TopicPrefix.ofThisProcess)[.userActions] ?? 0
+      guard count > 0 else { return AcceptedGaps() }
+      let places = (0..<count).map { TopicPartition(SocialTopic.userActions.nameInCluster, PartitionID($0)) }
+      var ends: [PartitionName: Int64] = [:]
+      for (place, end) in try await admin.offsets(of: places, at: .latest) {
+        ends[PartitionName(.userActions, place.partition.rawValue)] = end
+      }
+      return AcceptedGaps(below: ends)
+    } catch { throw .unreachable(error) }
+  }
+
   /// The cluster's id, and whether `user-actions` still has its first records and is not being compacted.
   static func origin(_ counts: PartitionCounts, on bootstrapServers: String) async throws(ConsumerError) -> (String, Bool) {
     let places = (0..<counts[.userActions]).map { TopicPartition(SocialTopic.userActions.nameInCluster, PartitionID($0)) }

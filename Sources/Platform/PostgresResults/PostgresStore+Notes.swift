@@ -4,8 +4,6 @@ import Sinks
 
 /// Notes are table comments, because a new table or column would stop the subscribers of a logical replication.
 extension PostgresStore {
-  private static let gapConsent: [UInt8] = Array("partial-log".utf8)
-
   package func lastCleaning() throws(DatabaseError) -> [UInt8] { try comment(on: "\(catalog).platform") }
   package func noteCleaning(_ note: [UInt8]) throws(DatabaseError) { try setComment(note, on: "\(catalog).platform") }
 
@@ -14,17 +12,16 @@ extension PostgresStore {
     try setComment(value, on: "\(catalog).generation")
   }
 
-  /// Records `--partial-log` for the generations that are being built. The consumers of all machines build them.
-  package func acceptGaps(for sink: Sink) throws(DatabaseError) {
-    for generation in try generations(of: sink) where !generation.isReady {
-      try setComment(Self.gapConsent, on: "\(generation.schema).cursor")
+  /// Records `--partial-log` for the consumers of all machines.
+  package func accept(_ gaps: AcceptedGaps, for sink: Sink) throws(DatabaseError) {
+    for generation in try generations(of: sink) {
+      let all: AcceptedGaps = try acceptedGaps(of: generation).union(gaps)
+      try setComment(Array(all.text.utf8), on: "\(generation.schema).cursor")
     }
   }
 
-  package func acceptsGaps(whileBuilding generation: PostgresGeneration) throws(DatabaseError) -> Bool {
-    let current: [PostgresGeneration] = try generations(of: generation.sink)
-    guard current.contains(where: { $0.number == generation.number && !$0.isReady }) else { return false }
-    return try comment(on: "\(generation.schema).cursor") == Self.gapConsent
+  package func acceptedGaps(of generation: PostgresGeneration) throws(DatabaseError) -> AcceptedGaps {
+    AcceptedGaps(text: String(decoding: try comment(on: "\(generation.schema).cursor"), as: UTF8.self))
   }
 
   private func comment(on table: String) throws(DatabaseError) -> [UInt8] {

@@ -73,7 +73,7 @@ public final class LocalPlatform: LocalService {
     /// The gateway first, if there is one.
     var processes: [ManagedProcess] = []
     var care = ProcessCare()
-    var beforeLaunch: @Sendable () throws -> Void = {}
+    var beforeLaunch: @Sendable () async throws -> Void = {}
     var isStopping = false
     /// Nil until the brokers have changed.
     var servers: String?
@@ -99,7 +99,9 @@ public final class LocalPlatform: LocalService {
   }
 
   /// `start` calls `body` once it has the directory's lock, so a refused start does not affect a running platform.
-  package func beforeLaunch(_ body: @escaping @Sendable () throws -> Void) { state.withLock { $0.beforeLaunch = body } }
+  package func beforeLaunch(_ body: @escaping @Sendable () async throws -> Void) {
+    state.withLock { $0.beforeLaunch = body }
+  }
 
   public func start() async throws(ClusterError) {
     let lock = try directory.lock()
@@ -110,7 +112,7 @@ public final class LocalPlatform: LocalService {
     state.withLock { $0.care.directories = handles }
     try LocalFiles.sync(directory: directory.path, depth: 3)
     if let obstacle = Self.obstacle(gatewayPort: options.gatewayPort) { throw obstacle }
-    do { try state.withLock { $0.beforeLaunch }() } catch { throw ClusterError(.environment, "\(error)") }
+    do { try await state.withLock { $0.beforeLaunch }() } catch { throw ClusterError(.environment, "\(error)") }
     let servers = { @Sendable [weak self, options] in self?.servers ?? options.bootstrapServers }
     let gateway = options.gatewayPort.map { [gatewayIsReady, url] port in
       PlatformProgram(

@@ -2,6 +2,7 @@ import ClusterHost
 import CommandLineTool
 import Consumers
 import Database
+import Results
 import Sinks
 import Social
 
@@ -33,21 +34,26 @@ enum ConsumerRepair {
       return .success
     }
     if case .files(let directory) = place { DeferredRebuild(sink, in: directory).cancel() }
+    let gaps: AcceptedGaps? = arguments[ResultOptions.partialLog] ? await presentGaps(of: sink, in: place, arguments) : nil
     // First, or the consumer would cancel the rebuild. It also covers lost files, which cannot be ordered to rebuild.
-    if case .files(let directory) = place, arguments[ResultOptions.partialLog],
-      LocalFiles.names(in: "\(directory)/\(sink.rawValue)") != nil
-    {
-      try PartialLog.requestForRebuild(of: sink, in: directory)
+    if case .files(let directory) = place, let gaps, LocalFiles.names(in: "\(directory)/\(sink.rawValue)") != nil {
+      try PartialLog.requestForRebuild(gaps, of: sink, in: directory)
       _ = try place.rebuild(sink)
       Terminal.print("\(sink.rawValue) reads all partitions again from their start.")
       return .success
     }
     let count = try place.rebuild(sink)
-    if arguments[ResultOptions.partialLog] { try place.database?.acceptGaps(for: sink) }
+    if let gaps { try place.database?.accept(gaps, for: sink) }
     guard count > 0 else { throw ClusterError(.notPossible, "\(sink.rawValue) has no results in \(place) yet") }
     Terminal.print("\(sink.rawValue) reads \(count) partitions again from their start.")
     if place.database != nil { Terminal.print("To see its progress: " + Shell.command("results") + ResultOptions.words(arguments)) }
     return .success
+  }
+
+  /// Without the brokers, these are only the gaps among the events that the views have.
+  private static func presentGaps(of sink: Sink, in place: ResultPlace, _ arguments: Arguments) async -> AcceptedGaps {
+    if let gaps = try? await PlatformTopics.presentGaps(on: PlatformWatch.servers(arguments)) { return gaps }
+    return AcceptedGaps(below: (try? SocialReader(place).progress(of: sink).mapValues(\.next)) ?? [:])
   }
 
   private struct UncheckedLog: Error, CustomStringConvertible {

@@ -120,7 +120,10 @@ enum PlatformCommand {
   static func platform(_ options: PlatformOptions, _ arguments: Arguments) throws -> LocalPlatform {
     let platform = try LocalPlatform(options) { url in await WorkerThread.run { hasStarted(url) } }
     let acceptsPartialLog: Bool = arguments[ResultOptions.partialLog]
-    platform.beforeLaunch { try PartialLog.setForStart(isRequested: acceptsPartialLog, in: options.directory.path) }
+    platform.beforeLaunch {
+      let gaps: AcceptedGaps? = acceptsPartialLog ? try await PlatformTopics.presentGaps(on: options.bootstrapServers) : nil
+      try PartialLog.setForStart(gaps, in: options.directory.path)
+    }
     return platform
   }
 
