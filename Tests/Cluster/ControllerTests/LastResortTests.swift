@@ -226,8 +226,12 @@ import Wire
 
   enum Disk: CaseIterable { case kept, new, olderCopy }
 
+  enum Interruption: CaseIterable { case none, failover, restart }
+
   /// Only brokers 1 and 2 have the last committed records. A loss is reported exactly if neither keeps its disk.
-  @Test(arguments: Disk.allCases, Disk.allCases) func losingAllInSyncReplicasIsALoss(first: Disk, second: Disk) {
+  @Test(arguments: Disk.allCases.flatMap { first in Disk.allCases.map { [first, $0] } }, Interruption.allCases)
+  func losingAllInSyncReplicasIsALoss(pair: [Disk], interruption: Interruption) {
+    let (first, second) = (pair[0], pair[1])
     var h = Harness.cluster {
       $0.minInSyncReplicas = 2
       $0.lastLeaderPatience = .seconds(3)
@@ -242,6 +246,11 @@ import Wire
       case .new: h.start(id, incarnation: incarnation, directory: incarnation)
       case .olderCopy: h.start(id, incarnation: incarnation, previous: 0)
       }
+      if interruption == .failover { h.activate() }
+      if interruption == .restart, id == 1 {
+        h.kill(id)
+        h.start(id, incarnation: 200, directory: disk == .new ? incarnation : nil)
+      }
     }
     for (id, disk) in disks {
       let end: Int64 = disk == .new ? 0 : disk == .olderCopy || id == 3 ? 50 : 100
@@ -249,6 +258,25 @@ import Wire
     }
     #expect(h.partition("t")?.hasLeader == true)
     #expect(h.partition("t")?.mayHaveLostRecords == (first != .kept && second != .kept))
+  }
+
+  @Test func disksThatHaveCaughtUpAreNoLossAfterACrashOfAll() {
+    var h = Harness.cluster {
+      $0.minInSyncReplicas = 2
+      $0.lastLeaderPatience = .seconds(3)
+    }
+    h.create("t", assignments: [[1, 2, 3]])
+    for id in [Int32(1), 2, 3] {
+      h.kill(id)
+      h.start(id, incarnation: 100 + UInt64(id), directory: 100 + UInt64(id))
+      _ = h.alterPartition("t", isr: [1, 2, 3])
+      #expect(h.partition("t")?.isr.count == 3)
+    }
+    for id in [Int32(3), 2, 1] { h.kill(id) }
+    h.activate()
+    for id in [Int32(1), 2, 3] { h.start(id, incarnation: 200 + UInt64(id), directory: 100 + UInt64(id)) }
+    for id in [Int32(1), 2, 3] { tell(&h, id, end: 100) }
+    #expect(h.partition("t")?.hasLeader == true && h.partition("t")?.mayHaveLostRecords == false)
   }
 
   /// Voters 2 and 3 get new disks. That is safe only if this controller saw 2 recover before 3 failed.

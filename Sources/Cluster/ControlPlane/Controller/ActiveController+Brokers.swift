@@ -34,7 +34,8 @@ extension ActiveController {
       let departure = departure(of: old, before: request, version)
       if restarts[id]?.incarnation != request.incarnationId {
         restarts[id] = BrokerRestart(
-          incarnation: request.incarnationId, disks: departure.disks, memberOf: image.partitionsByMember[id] ?? [])
+          incarnation: request.incarnationId, disks: departure.disks,
+          diskChange: diskChange(of: id, with: departure.disks), memberOf: image.partitionsByMember[id] ?? [])
       }
       guard let changes = leaveAtOnce(id, departure, at: now, into: &effects) else {
         response.errorCode = ErrorCode.duplicateBrokerRegistration.rawValue
@@ -51,6 +52,7 @@ extension ActiveController {
       registration.mayHaveLostMetadata = old.mayHaveLostMetadata
     }
     if !sameLife, restarts[id]?.disks == .lost || restarts[id]?.disks == .stale { noteReplacedDisk(of: &registration) }
+    registration.diskChange = sameLife ? old?.diskChange : restarts[id]?.diskChange
     if sameLife, let old {
       (registration.fenced, registration.inControlledShutdown) = (old.fenced, old.inControlledShutdown)
     }

@@ -16,6 +16,7 @@ struct LogComparison: Sendable {
 struct BrokerRestart: Sendable {
   var incarnation: UUID128
   var disks: Departure.Disks
+  var diskChange: DiskChange?
   /// The partitions that still had it in their ISR or ELR, or as their last known leader.
   var memberOf: Set<TopicIDPartition>
 }
@@ -117,10 +118,22 @@ extension ActiveController {
   /// Whether the replica has restarted on an older copy of its disk, or without its disk.
   func wasReplaced(_ id: BrokerID, in partition: PartitionRegistration) -> Bool {
     switch restarts[id]?.disks {
-    case nil, .kept: false
     case .stale: true
     case .lost, .only: !image.keepsItsDisk(id, partition)
+    case nil, .kept: image.broker(id)?.diskChange.map { $0 == .olderCopy || !image.keepsItsDisk(id, partition) } ?? false
     }
+  }
+
+  /// What the registration of a restarted broker must say, so that `wasReplaced` survives a failover and more restarts.
+  /// Call it before the broker leaves its partitions.
+  func diskChange(of id: BrokerID, with disks: Departure.Disks) -> DiskChange? {
+    if disks == .stale { return .olderCopy }
+    if disks == .lost { return .otherDisk }
+    guard let earlier = image.broker(id)?.diskChange else { return nil }
+    let isUnrecovered: Bool = image.leaderless.lazy.compactMap(image.partition).contains { partition in
+      partition.replicas.contains(id) && !partition.isr.contains(id) && !partition.elr.contains(id)
+    }
+    return isUnrecovered ? earlier : nil
   }
 
   /// Who may lead a partition with neither ISR nor ELR, the best first. Nil: the last known leader may lead at once.

@@ -48,6 +48,8 @@ public struct BrokerRegistration: Equatable, Sendable {
   package var hasReplacedDisk: Bool = false
   /// Whether a majority of the voters got such disks together with it. The broker reports that as a possible loss.
   package var mayHaveLostMetadata: Bool = false
+  /// How its disk changed before this start, or before an earlier one while a partition awaits an election.
+  package var diskChange: DiskChange?
 
   /// Whether it may lead and join ISRs: it is neither fenced nor shutting down.
   public var isActive: Bool { !fenced && !inControlledShutdown }

@@ -85,7 +85,7 @@ extension MetadataImage {
       },
       rack: r.rack, fenced: r.fenced, inControlledShutdown: r.inControlledShutdown, logDirs: r.logDirs,
       cordonedLogDirs: r.cordonedLogDirs, hasReplacedDisk: r.unknownTags.marksReplacedDisk,
-      mayHaveLostMetadata: r.unknownTags.marksLoss)
+      mayHaveLostMetadata: r.unknownTags.marksLoss, diskChange: r.unknownTags.diskChange)
     delta.brokerChanged(id)
   }
 

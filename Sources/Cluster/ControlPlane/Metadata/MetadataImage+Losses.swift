@@ -35,18 +35,27 @@ extension MetadataImage {
   }
 }
 
+/// What has taken the place of a broker's disk. The raw values are stored.
+package enum DiskChange: UInt8, Sendable {
+  case otherDisk = 1
+  case olderCopy = 2
+}
+
 /// Flags in the records of partitions and brokers. Apache Kafka ignores the fields.
 extension UnknownTags {
   private static let lossTag: UInt32 = 10_001
   private static let replacedDiskTag: UInt32 = 10_002
+  private static let diskChangeTag: UInt32 = 10_003
 
   var marksLoss: Bool { fields.contains { $0.tag == Self.lossTag } }
   var marksReplacedDisk: Bool { fields.contains { $0.tag == Self.replacedDiskTag } }
+  var diskChange: DiskChange? { fields.first { $0.tag == Self.diskChangeTag }?.bytes.first.flatMap(DiskChange.init) }
 
   package mutating func markLoss() { mark(Self.lossTag) }
   mutating func markReplacedDisk() { mark(Self.replacedDiskTag) }
+  mutating func mark(_ change: DiskChange) { mark(Self.diskChangeTag, bytes: [change.rawValue]) }
 
-  private mutating func mark(_ tag: UInt32) {
-    fields = (fields + [.init(tag: tag, bytes: [])]).sorted { $0.tag < $1.tag }
+  private mutating func mark(_ tag: UInt32, bytes: [UInt8] = []) {
+    fields = (fields + [.init(tag: tag, bytes: bytes)]).sorted { $0.tag < $1.tag }
   }
 }

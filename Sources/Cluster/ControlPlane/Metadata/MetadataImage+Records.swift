@@ -60,6 +60,7 @@ extension MetadataImage {
     record.cordonedLogDirs = broker.cordonedLogDirs
     if broker.mayHaveLostMetadata { record.unknownTags.markLoss() }
     if broker.hasReplacedDisk { record.unknownTags.markReplacedDisk() }
+    if let change = broker.diskChange { record.unknownTags.mark(change) }
     record.endPoints = broker.listeners.map { listener in
       var point = RegisterBrokerRecord.BrokerEndpoint()
       point.name = listener.name
