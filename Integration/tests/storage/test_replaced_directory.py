@@ -114,6 +114,21 @@ def test_the_commands_that_status_suggests_start_brokers_that_were_all_stopped(s
     cluster.wait_until_healthy()
 
 
+def test_commands_for_a_stopped_copy_do_not_reach_the_original(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1)
+    cluster.create_topic("posts", 1, 1)
+    (copy := tmp_path / "copy").mkdir()
+    shutil.copy(cluster.directory / "cluster.json", copy)
+    (link := tmp_path / "link").symlink_to(copy)
+    for words in (["status"], ["topics", "delete", "posts"]):
+        refusal = run(PROGRAM, *words, "--data-dir", link)
+        assert refusal.code != 0 and f"is taken by the cluster in {cluster.directory.resolve()}" in refusal.error
+
+    link.unlink()
+    link.symlink_to(cluster.directory)
+    assert "posts" in ok(PROGRAM, "topics", "list", "--data-dir", link).text
+
+
 def test_a_broker_whose_directory_is_deleted_restarts_and_catches_up(start_cluster):
     cluster = start_cluster(restart="always")
     cluster.create_topic("posts", 1, 3)

@@ -12,12 +12,21 @@ package enum PortOwner {
         return "another program"
       #endif
     }
-    let words = read("/proc/\(process)/cmdline").split(separator: "\0").map(String.init)
-    let folder = link("/proc/\(process)/cwd") ?? ""
-    guard let directory = cluster(words, in: folder) else {
-      return "process \(process) (\(words.first.map { name($0) } ?? "unknown"))"
+    guard let directory = cluster(of: process) else {
+      return "process \(process) (\(words(of: process).first.map { name($0) } ?? "unknown"))"
     }
     return "the cluster in \(directory) (to stop it: \(ClusterPlace.directory(directory).command("down")))"
+  }
+
+  /// The data directory of the cluster that listens on the port. Nil if none is known to.
+  static func cluster(at port: Int) -> String? { process(at: port).flatMap(cluster(of:)) }
+
+  private static func cluster(of process: Int32) -> String? {
+    cluster(words(of: process), in: link("/proc/\(process)/cwd") ?? "")
+  }
+
+  private static func words(of process: Int32) -> [String] {
+    read("/proc/\(process)/cmdline").split(separator: "\0").map(String.init)
   }
 
   /// The data directory of a cluster, from the arguments of its process. Nil for other programs.
@@ -41,8 +50,14 @@ package enum PortOwner {
 
   private static func name(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
 
+  static func hasListener(_ port: Int) -> Bool { !sockets(at: port).isEmpty }
+
+  private static func sockets(at port: Int) -> Set<String> {
+    Set(["/proc/net/tcp", "/proc/net/tcp6"].flatMap { listeners(read($0), at: port) })
+  }
+
   private static func process(at port: Int) -> Int32? {
-    let sockets = Set(["/proc/net/tcp", "/proc/net/tcp6"].flatMap { listeners(read($0), at: port) })
+    let sockets: Set<String> = sockets(at: port)
     guard !sockets.isEmpty else { return nil }
     for process in (LocalFiles.names(in: "/proc") ?? []).compactMap({ Int32($0) }) {
       let folder = "/proc/\(process)/fd"

@@ -97,8 +97,10 @@ enum SharedOptions {
       }
       return servers
     case .directory(let path):
+      let isNamed: Bool = place != .usual || Shell.environment(ClusterPlace.variable) != nil
+      if isNamed { try ClusterDirectory(path).requireOwnPorts() }
       if let cluster = try ClusterDirectory(path).description() { return cluster.bootstrapServers }
-      guard place == .usual, Shell.environment(ClusterPlace.variable) == nil else {
+      if isNamed {
         throw ClusterError(
           .notPossible, "there is no cluster in \(path); start one with: \(place.command("up"))")
       }

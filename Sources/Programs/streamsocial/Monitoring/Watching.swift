@@ -12,6 +12,7 @@ enum Watching {
     options.commands = Operate.commands(local)
     try PlatformWatch.apply(arguments, to: &options)
     guard let path = local else { return options }
+    try ClusterDirectory(path).requireOwnPorts()
     options.processes = { (try? await LocalBroker.all(in: path)).map { $0.map { .init($0) } } ?? [] }
     options.controllerMetricsURLs = { controllerMetricsURLs(in: path) }
     return options
