@@ -382,3 +382,37 @@ def test_erasure_keeps_the_archive_after_compaction_has_removed_the_cut(site):
     site.compact("cut")
     assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == ["user-actions-0"]
     assert "rain" in site.machine.ok("consume", "user-actions-history", "-e", "-b", site.broker.bootstrap)
+
+
+def test_views_read_the_archive_after_compaction_has_removed_the_cut(site):
+    site.delete_a_post()
+    site.erase()
+    site.compact("cut")
+    site.machine.down()
+    shutil.rmtree(site.views)
+    site.machine.up()
+    until(site.refusals, 60, "the consumer refuses the gap")
+    site.accept_gap()
+    site.apply(post(2, "sun"))
+    assert site.texts() == ["sun", "rain"]
+
+
+@pytest.mark.parametrize("lose", [None, Site.truncate, Site.compact])
+def test_erasure_reports_the_gaps_that_repartition_has_copied_across(site, lose):
+    site.block()
+    if lose:
+        lose(site)
+    site.apply(post(2, "sun"))
+    site.machine.down()
+    words = ["repartition", "--partitions", 2, "--once", "-b", site.broker.bootstrap]
+    site.machine.ok(*words, "--to-prefix", "v2.", "--partial-log")
+    site.machine.ok(*words, "--topic-prefix", "v2.", "--to-prefix", "v3.")
+    copy = Machine(site.views.parent.with_name("copy"), free_port(), site.broker.bootstrap, "", "v3.")
+    try:
+        copy.up()
+        copy.verify()
+        for _ in range(2):
+            report = json.loads(copy.ok("erase", "--now", "--timeout", 60, "-b", site.broker.bootstrap, "-o", "json"))
+            assert report["partitions_with_gaps"] == (["user-actions-0"] if lose else [])
+    finally:
+        copy.down()

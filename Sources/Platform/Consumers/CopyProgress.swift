@@ -44,6 +44,8 @@ struct CopyProgress {
   private var oldestOriginal: Int64 = .max
   /// For each new partition that has lost its first records, the time before which its retention deletes a copy.
   var expiredBefore: [Int32: Int64] = [:]
+  /// The partitions that a `SourceGap` in the new topic names.
+  private var markedGaps: Set<String> = []
 
   init(from source: String, to target: String) {
     self.source = source
@@ -53,6 +55,7 @@ struct CopyProgress {
 
   /// Takes the next record of a new partition. Throws if it was copied from another topic.
   mutating func note(_ record: StoredRecord, in partition: Int32) throws(BrokerError) {
+    markedGaps.formUnion(SourceGap.partitions(in: record))
     if record.headers.isEmpty, let value = record.value, Blank.isMarked(value) {
       redactedSlots.insert(Slot(partition: partition, timestamp: record.timestamp))
       if let id = Self.id(in: value) { redactedIDs[record.timestamp, default: []].insert(id) }
@@ -135,6 +138,17 @@ struct CopyProgress {
     let headers: [Header] = news.map { number, event in
       (Self.checkpointHeader, Array("\(source)@\(number)@\(event.offset)@\(event.timestamp)".utf8))
     }
+    return Self.probe(with: headers, at: timestamp)
+  }
+
+  /// Returns the `SourceGap` to write, unless the new topic names all these partitions.
+  mutating func mark(gaps: Set<String>, at timestamp: Int64) -> TopicWriter.Record? {
+    let unmarked: [String] = gaps.subtracting(markedGaps).sorted()
+    markedGaps.formUnion(unmarked)
+    return unmarked.isEmpty ? nil : Self.probe(with: unmarked.map(SourceGap.header), at: timestamp)
+  }
+
+  private static func probe(with headers: [Header], at timestamp: Int64) -> TopicWriter.Record {
     var random = SystemRandomNumberGenerator()
     let value: [UInt8] = Array(#"{"id":"\#(EventID(milliseconds: timestamp, using: &random))","type":"probe"}"#.utf8)
     return TopicWriter.Record(partition: 0, value: value, headers: headers, timestamp: timestamp)

@@ -77,11 +77,11 @@ final class GapGuard<Base: RecordSource>: RecordSource {
   /// `timestamp` is that of the record after the gap.
   private func hasLostRecords(_ gap: Range<Int64>, of partition: PartitionName, _ timestamp: Int64) throws -> Bool {
     let log = try EventLog(partition, in: logs)
-    guard gap.lowerBound >= log.start else {
+    if gap.lowerBound < log.start {
       guard let edition = log.edition else { return true }
-      return edition.completeFrom.map { gap.lowerBound < $0 } ?? (timestamp < edition.completeSince)
+      if edition.completeFrom.map({ gap.lowerBound < $0 }) ?? (timestamp < edition.completeSince) { return true }
     }
-    var next: Int64 = gap.lowerBound
+    var next: Int64 = max(gap.lowerBound, log.start)
     while next <= gap.upperBound {
       let piece: LogPiece = try logs.read(.events(partition), from: next, upTo: gap.upperBound + 1)
       if piece.hasHoles { return true }

@@ -45,6 +45,8 @@ public struct TopicCopy {
   private var progress: CopyProgress
   /// The last event that this run has read in each source partition.
   private var lastEvents: [Int: CopyProgress.Position] = [:]
+  /// The partitions that have lost events: those of the source, and of the topics that it was copied from.
+  private var gaps: Set<String> = []
 
   /// The records that this run has copied, and all that it has read.
   public private(set) var (written, read) = (0, 0)
@@ -127,6 +129,7 @@ public struct TopicCopy {
         let beginning = try await histories.beginning(of: name(number))
         let wholeFrom: Int64 = max(beginning.first, beginning.edition?.completeFrom ?? 0)
         if wholeFrom > max(start, sources[number].checkedEnd) { throw loss(in: number) }
+        if !beginning.isWhole { noteGap(in: number) }
         start = max(start, beginning.first)
       }
       sources[number].start = log.lowerBound
@@ -146,10 +149,21 @@ public struct TopicCopy {
       bytes = 0
       report(self)
     }
+    try await markGaps(at: lastEvents.values.map(\.timestamp).max() ?? WallClock.milliseconds)
     if let checkpoint = progress.advance(to: lastEvents) { _ = try await writer.write([checkpoint]) }
   }
 
+  private mutating func noteGap(in number: Int) {
+    if topic == .userActions { gaps.insert("\(original.name)-\(number)") }
+  }
+
+  /// `timestamp` is that of a nearby copy, because consumers measure time by their log.
+  private mutating func markGaps(at timestamp: Int64) async throws {
+    if let probe = progress.mark(gaps: gaps, at: timestamp) { _ = try await writer.write([probe]) }
+  }
+
   private mutating func write(_ batch: [TopicWriter.Record]) async throws {
+    if let timestamp = batch.first?.timestamp { try await markGaps(at: timestamp) }
     do {
       written += try await writer.write(batch).count
     } catch BrokerError.refused(.messageTooLarge, _) {
@@ -187,6 +201,7 @@ public struct TopicCopy {
       } else {
         let piece: LogPiece = try await Self.read(&reader, number, &sources[number].range)
         if piece.hasHoles, range.lowerBound >= sources[number].checkedEnd { throw loss(in: number) }
+        if piece.hasHoles { noteGap(in: number) }
         records = piece.records
       }
       for record in records { try take(record, from: number, isArchived: isArchived) }
@@ -203,6 +218,7 @@ public struct TopicCopy {
     sources[number].last = position
     read += 1
     try progress.checkSource(record, in: number)
+    gaps.formUnion(SourceGap.partitions(in: record))
     guard let partition = Self.partition(of: record.value ?? [], from: number, in: topic, counts) else { return }
     lastEvents[number] = position
     guard progress.needsCopy(record, of: number, in: partition, isArchived: isArchived) else { return }

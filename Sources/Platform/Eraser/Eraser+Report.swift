@@ -23,7 +23,8 @@ extension Eraser {
     /// The folders with SQLite results of a platform that now uses PostgreSQL.
     package var formerResults: [String] = []
     package var otherPlatforms = OtherPlatforms()
-    /// The partitions of `user-actions` that have lost events. Deletions among those events cannot be carried out.
+    /// The partitions of `user-actions` that have lost events, here or in the source of a `repartition`. Deletions among
+    /// those events cannot be carried out.
     package var partitionsWithGaps: [String] = []
 
     /// The addresses of the buckets in which the erased records stay as old versions.

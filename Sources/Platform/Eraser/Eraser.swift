@@ -65,7 +65,7 @@ package struct Eraser: Sendable {
       let folders = Sink.allCases.map { SinkDirectory(options.directory, $0) }
       report.formerResults = try folders.filter { try !$0.generations().isEmpty }.map(\.path)
     }
-    report.partitionsWithGaps = try partitionsWithGaps(counts, in: site)
+    report.partitionsWithGaps = try partitionsWithGaps(counts, in: site) + journal.sourceGaps.sorted()
     // A standby has copies of its source's groups.
     if !site.isStandby { report.otherPlatforms = try OtherPlatforms(beside: options, in: cluster) }
     // An erasure may take hours.

@@ -69,9 +69,12 @@ package struct ErasurePass {
       guard site.now >= plan.time + periods.beforeCopy || anew else {
         return .waiting(until: plan.time + periods.beforeCopy)
       }
-      try writeEditions(plan, journal)
+      let sourceGaps: Set<String> = try writeEditions(plan, journal)
       plan.copiedAt = site.now
-      try change(&journal) { $0.plan = plan }
+      try change(&journal) { journal in
+        journal.plan = plan
+        journal.sourceGaps.formUnion(sourceGaps)
+      }
     }
     let due = (plan.copiedAt ?? 0) + periods.beforeDeletion
     guard site.now >= due || anew else { return .waiting(until: due) }
@@ -157,10 +160,12 @@ package struct ErasurePass {
 
   // MARK: - Editions
 
-  private mutating func writeEditions(_ plan: Journal.Plan, _ journal: Journal) throws {
+  /// Returns the partitions that a `SourceGap` names.
+  private mutating func writeEditions(_ plan: Journal.Plan, _ journal: Journal) throws -> Set<String> {
     let cuts = plan.cuts.sorted { $0.key < $1.key }
     let deletions = try Deletions(counts: counts)
     var withDeletions: Set<PartitionName> = []
+    var sourceGaps: Set<String> = []
     for (partition, cut) in cuts { try waitForTransactions(in: partition, below: cut) }
     // A view or a misplaced record is not in the partition of its user. So all deletions must be known first.
     for (partition, cut) in cuts where partition.topic == .userActions {
@@ -171,6 +176,7 @@ package struct ErasurePass {
       let isTruncated: Bool = log.start > max(erased, log.edition?.cut.offset ?? 0)
       try deletions.beginPartition()
       let lastGapEnd: Int64? = try log.each(in: min(log.first, cut.horizon)..<cut.horizon) { record in
+        if !record.headers.isEmpty { sourceGaps.formUnion(SourceGap.partitions(in: record)) }
         guard try deletions.note(record, of: partition)?.needsErasure == true, record.offset >= erased else { return }
         withDeletions.insert(partition)
       }
@@ -189,6 +195,7 @@ package struct ErasurePass {
       site.report("copying \(partition) to its archive topic")
       blanked += try EditionWriter.write(partition, upTo: cut, blanking, site)
     }
+    return sourceGaps
   }
 
   /// Whether an overtaken eraser has left copies after the newest edition. They may have texts that are erased.

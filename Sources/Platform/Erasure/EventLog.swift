@@ -47,14 +47,18 @@ package struct EventLog {
     edition = nil
     cursor = nil
     awaitsHistory = false
-    guard start > 0, Cutoff.isCut(try logs.records(of: log, at: start..<start + 1).first?.value) else { return }
+    guard start > 0 else { return }
+    let record: StoredRecord? = try logs.records(of: log, at: start..<start + 1).first
+    let isCut: Bool = Cutoff.isCut(record?.value)
+    // Compaction may have removed the cut's record.
+    guard isCut || record == nil && partition.topic == .userActions else { return }
     if let newest = try Edition.newest(of: partition, in: logs), newest.cut.offset >= start {
       edition = newest
     } else if try logs.offset(of: log, at: .start) != start {
       throw ErasureError.outOfRange(log)
     } else {
       // The histories of the other topics expire.
-      awaitsHistory = partition.topic == .userActions
+      awaitsHistory = isCut && partition.topic == .userActions
     }
   }
 

@@ -21,6 +21,8 @@ package struct Journal: Sendable, Equatable {
   package var erasedBelow: [PartitionName: Int64] = [:]
   /// The last plan had to be given up, so the next one is due at once.
   package var isOverdue = false
+  /// The partitions that a `SourceGap` in the log names.
+  package var sourceGaps: Set<String> = []
 
   package init() {}
 
@@ -31,6 +33,7 @@ package struct Journal: Sendable, Equatable {
     guard let json = try? JSON(parsing: String(decoding: value, as: UTF8.self)) else { return }
     erasedUntil = json.number("erased_until")
     isOverdue = json["overdue"]?.bool == true
+    sourceGaps = Set(json["source_gaps"]?.array?.compactMap(\.string) ?? [])
     erasedBelow = Self.partitions(json["erased_below"]) { $0.integer.map { Int64(max(0, $0)) } }
     guard let plan = json["plan"], let time = plan.number("time") else { return }
     self.plan = Plan(time: time, cuts: Self.partitions(plan["cuts"], Cutoff.init), copiedAt: plan.number("copied_at"))
@@ -38,11 +41,12 @@ package struct Journal: Sendable, Equatable {
 
   package var value: [UInt8] {
     let plan = plan.map { ["time": $0.time.json, "copied_at": $0.copiedAt.json, "cuts": Self.json($0.cuts)] as JSON }
-    let json: JSON = [
-      "erased_until": erasedUntil.json, "erased_below": Self.json(erasedBelow), "overdue": isOverdue.json,
-      "plan": plan ?? .null,
+    var members: [(String, JSON)] = [
+      ("erased_until", erasedUntil.json), ("erased_below", Self.json(erasedBelow)), ("overdue", isOverdue.json),
+      ("plan", plan ?? .null),
     ]
-    return Array(json.text().utf8)
+    if !sourceGaps.isEmpty { members.append(("source_gaps", .array(sourceGaps.sorted().map(JSON.string)))) }
+    return Array(JSON.object(members).text().utf8)
   }
 
   private static func json(_ values: [PartitionName: some JSONConvertible]) -> JSON {
