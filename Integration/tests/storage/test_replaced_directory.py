@@ -1,5 +1,6 @@
 """A directory is moved while it is in use, and a backup takes its place."""
 
+import itertools
 import os
 import shutil
 import signal
@@ -114,16 +115,21 @@ def test_the_commands_that_status_suggests_start_brokers_that_were_all_stopped(s
     cluster.wait_until_healthy()
 
 
-def test_commands_for_a_stopped_copy_do_not_reach_the_original(start_cluster, tmp_path):
+def test_commands_for_a_stopped_copy_do_not_reach_the_original(start_cluster, tmp_path, monkeypatch):
     cluster = start_cluster(brokers=1)
     cluster.create_topic("posts", 1, 1)
-    (copy := tmp_path / "copy").mkdir()
-    shutil.copy(cluster.directory / "cluster.json", copy)
+    (copy := tmp_path / "project/.streamsocial").mkdir(parents=True)
+    for name in ("cluster.json", "cluster.id"):
+        shutil.copy(cluster.directory / name, copy)
     (link := tmp_path / "link").symlink_to(copy)
-    for words in (["status"], ["topics", "delete", "posts"]):
-        refusal = run(PROGRAM, *words, "--data-dir", link)
+    monkeypatch.chdir(copy.parent)
+    places = (["--data-dir", link], ["--data-dir", ".streamsocial"], [])
+    for words, place in itertools.product((["status"], ["topics", "delete", "posts"]), places):
+        refusal = run(PROGRAM, *words, *place)
         assert refusal.code != 0 and f"is taken by the cluster in {cluster.directory.resolve()}" in refusal.error
 
+    (copy / "cluster.id").write_text("5L6g3nShT-eMCtK--X86sw\n")
+    assert "posts" in ok(PROGRAM, "topics", "list").text
     link.unlink()
     link.symlink_to(cluster.directory)
     assert "posts" in ok(PROGRAM, "topics", "list", "--data-dir", link).text

@@ -97,10 +97,11 @@ enum SharedOptions {
       }
       return servers
     case .directory(let path):
-      let isNamed: Bool = place != .usual || Shell.environment(ClusterPlace.variable) != nil
-      if isNamed { try ClusterDirectory(path).requireOwnPorts() }
+      let isUsual: Bool = place == .usual && Shell.environment(ClusterPlace.variable) == nil
+      // Without an option, a command may mean whatever runs on the usual port.
+      try ClusterDirectory(path).requireOwnPorts(allowsUnrelated: isUsual && !arguments.has(connectDirectory))
       if let cluster = try ClusterDirectory(path).description() { return cluster.bootstrapServers }
-      if isNamed {
+      guard isUsual else {
         throw ClusterError(
           .notPossible, "there is no cluster in \(path); start one with: \(place.command("up"))")
       }
