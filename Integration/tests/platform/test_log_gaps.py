@@ -384,14 +384,18 @@ def test_erasure_keeps_the_archive_after_compaction_has_removed_the_cut(site):
     assert "rain" in site.machine.ok("consume", "user-actions-history", "-e", "-b", site.broker.bootstrap)
 
 
-def test_views_read_the_archive_after_compaction_has_removed_the_cut(site):
+@pytest.mark.parametrize("is_gap_archived", [False, True])
+def test_views_read_the_archive_after_compaction_has_removed_the_cut(site, is_gap_archived):
     site.delete_a_post()
     site.erase()
     site.compact("cut")
+    if is_gap_archived:
+        site.erase()
     site.machine.down()
     shutil.rmtree(site.views)
     site.machine.up()
     until(site.refusals, 60, "the consumer refuses the gap")
+    assert site.texts() is None
     site.accept_gap()
     site.apply(post(2, "sun"))
     assert site.texts() == ["sun", "rain"]
@@ -416,3 +420,13 @@ def test_erasure_reports_the_gaps_that_repartition_has_copied_across(site, lose)
             assert report["partitions_with_gaps"] == (["user-actions-0"] if lose else [])
     finally:
         copy.down()
+
+
+def test_a_source_that_is_truncated_after_its_copy_has_no_gap(site):
+    end = site.end()
+    site.apply(post(2, "sun"))
+    words = ["repartition", "--partitions", 2, "--to-prefix", "v2.", "--once", "-b", site.broker.bootstrap]
+    site.machine.ok(*words)
+    site.delete_records(end)
+    site.machine.ok(*words, "--partial-log")
+    assert "source_gap" not in site.machine.ok("consume", "v2.user-actions", "-e", "-b", site.broker.bootstrap)

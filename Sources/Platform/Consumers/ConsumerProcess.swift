@@ -180,7 +180,7 @@ public struct ConsumerProcess: Sendable {
     #endif
     // A broker that does not answer must not hold up the other partitions.
     let logs = BrokerLogs(servers: bootstrapServers, timeouts: .init(recovery: .seconds(2)))
-    let source = HistorySource(member, topics: sink.topics, logs: logs)
+    let source = HistorySource(member, topics: sink.topics, logs: logs) { writer.compactedTopics.insert($0) }
     (writer as? FileWriter)?.refreshLog = { [topics = sink.topics] name in
       guard let topic = topics.firstIndex(of: name.topic) else { return nil }
       let place = GroupMember.Partition(topic: topic, partition: name.partition)

@@ -113,13 +113,16 @@ struct CopyProgress {
     if record.offset <= lastCopies[number]?[partition] ?? -1 { return false }
     if record.timestamp < expiredBefore[partition] ?? .min { return false }
     let value: [UInt8] = record.value ?? []
-    let isCheckpointed: Bool = record.offset <= checkpoints[number]?.offset ?? -1
+    let isCheckpointed: Bool = isCheckpointed(record.offset, in: number)
     if isArchived, Blank.isMarked(value), isCheckpointed || hasCopy(of: record.offset, in: number) { return false }
     if let ids = redactedIDs[record.timestamp], let id = Self.id(in: value), ids.contains(id) { return false }
     guard redactedSlots.contains(Slot(partition: partition, timestamp: record.timestamp)) else { return true }
     // Another record may have the same millisecond. An invalid one is not worth the risk of restoring erased text.
     return !isCheckpointed && Self.id(in: value) != nil
   }
+
+  /// Whether all events up to this offset of a source partition were copied.
+  func isCheckpointed(_ offset: Int64, in number: Int) -> Bool { offset <= checkpoints[number]?.offset ?? -1 }
 
   private func hasCopy(of offset: Int64, in number: Int) -> Bool {
     (copiedOffsets[number]?[offset / 64] ?? 0) & 1 << UInt64(offset & 63) != 0

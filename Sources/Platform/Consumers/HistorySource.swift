@@ -8,6 +8,7 @@ package final class HistorySource<Base: RecordSource>: RecordSource {
   private let base: Base
   private let topics: [SocialTopic]
   private let logs: any Logs
+  private let reportGap: (SocialTopic) -> Void
   /// The partitions whose logs do not begin at 0.
   private var histories: [GroupMember.Partition: EventLog] = [:]
   /// The next offset of those that are read from their history now.
@@ -18,10 +19,12 @@ package final class HistorySource<Base: RecordSource>: RecordSource {
   /// Those whose last read has failed, with the time of the next try.
   private var resting: [GroupMember.Partition: ContinuousClock.Instant] = [:]
 
-  package init(_ base: Base, topics: [SocialTopic], logs: any Logs) {
+  /// `reportGap` is called before `ranges` returns one that begins at 0, but lacks later records.
+  package init(_ base: Base, topics: [SocialTopic], logs: any Logs, reportGap: @escaping (SocialTopic) -> Void) {
     self.base = base
     self.topics = topics
     self.logs = logs
+    self.reportGap = reportGap
   }
 
   package func ranges(of places: [GroupMember.Partition], timeoutMilliseconds: Int32) throws(ClientError)
@@ -39,8 +42,9 @@ package final class HistorySource<Base: RecordSource>: RecordSource {
         }
       }
       guard let log = histories[place] else { continue }
-      // Results are only made again from a log that begins at 0.
-      let first = log.isWhole || log.awaitsHistory ? 0 : max(1, log.first)
+      let isWhole: Bool = log.isWhole || log.awaitsHistory
+      let first: Int64 = isWhole ? 0 : log.first
+      if first == 0, !isWhole { reportGap(topics[place.topic]) }
       ranges[place] = min(first, range.upperBound)..<range.upperBound
     }
     return ranges

@@ -129,7 +129,9 @@ public struct TopicCopy {
         let beginning = try await histories.beginning(of: name(number))
         let wholeFrom: Int64 = max(beginning.first, beginning.edition?.completeFrom ?? 0)
         if wholeFrom > max(start, sources[number].checkedEnd) { throw loss(in: number) }
-        if !beginning.isWhole { noteGap(in: number) }
+        if !beginning.isWhole {
+          noteGap(in: number, below: beginning.edition.map { $0.completeFrom ?? $0.cut.offset } ?? wholeFrom)
+        }
         start = max(start, beginning.first)
       }
       sources[number].start = log.lowerBound
@@ -153,8 +155,9 @@ public struct TopicCopy {
     if let checkpoint = progress.advance(to: lastEvents) { _ = try await writer.write([checkpoint]) }
   }
 
-  private mutating func noteGap(in number: Int) {
-    if topic == .userActions { gaps.insert("\(original.name)-\(number)") }
+  private mutating func noteGap(in number: Int, below end: Int64) {
+    guard topic == .userActions, !progress.isCheckpointed(end - 1, in: number) else { return }
+    gaps.insert("\(original.name)-\(number)")
   }
 
   /// `timestamp` is that of a nearby copy, because consumers measure time by their log.
@@ -201,7 +204,7 @@ public struct TopicCopy {
       } else {
         let piece: LogPiece = try await Self.read(&reader, number, &sources[number].range)
         if piece.hasHoles, range.lowerBound >= sources[number].checkedEnd { throw loss(in: number) }
-        if piece.hasHoles { noteGap(in: number) }
+        if piece.hasHoles { noteGap(in: number, below: piece.next) }
         records = piece.records
       }
       for record in records { try take(record, from: number, isArchived: isArchived) }
