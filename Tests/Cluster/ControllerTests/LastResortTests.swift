@@ -260,9 +260,9 @@ import Wire
     #expect(h.partition("t")?.mayHaveLostRecords == (first != .kept && second != .kept))
   }
 
-  @Test func disksThatHaveCaughtUpAreNoLossAfterACrashOfAll() {
+  @Test(arguments: [1, 2]) func disksThatHaveCaughtUpAreNoLossAfterACrashOfAll(minimum: Int) {
     var h = Harness.cluster {
-      $0.minInSyncReplicas = 2
+      $0.minInSyncReplicas = minimum
       $0.lastLeaderPatience = .seconds(3)
     }
     h.create("t", assignments: [[1, 2, 3]])

@@ -49,6 +49,7 @@ public struct BrokerRegistration: Equatable, Sendable {
   /// Whether a majority of the voters got such disks together with it. The broker reports that as a possible loss.
   package var mayHaveLostMetadata: Bool = false
   /// How its disk changed before this start, or before an earlier one while a partition awaits an election.
+  /// Nil once all its replicas have caught up.
   package var diskChange: DiskChange?
 
   /// Whether it may lead and join ISRs: it is neither fenced nor shutting down.

@@ -140,6 +140,16 @@ extension MetadataImage {
       for broker in replicas { partitionsByBroker[broker, default: []].insert(partition) }
     }
     delta.partitionChanged(partition)
+    for id in after.isr where brokers[id]?.diskChange != nil && hasCaughtUpEverywhere(id) {
+      brokers[id]?.diskChange = nil
+      delta.brokerChanged(id)
+    }
+  }
+
+  private func hasCaughtUpEverywhere(_ id: BrokerID) -> Bool {
+    let replicas: Set<TopicIDPartition> = partitionsByBroker[id] ?? []
+    // The last known leader of a leaderless partition is a member, too.
+    return partitionsByMember[id]?.count == replicas.count && leaderless.isDisjoint(with: replicas)
   }
 
   private mutating func applyRemoveTopic(_ r: RemoveTopicRecord, _ delta: inout MetadataDelta) throws(MetadataError) {
