@@ -15,7 +15,8 @@ from tests.protocol.test_fetch_sessions import fetch
 pytestmark = pytest.mark.long
 
 TOPIC = "user-actions"
-USERS = range(1, 41)
+# The gateway probes one partition every 5 s, from 0 on. A probe in the last user's would take a sequence number.
+USERS = range(161, 201)
 
 
 def write_in_order(gateway):
