@@ -4,6 +4,7 @@ import itertools
 import os
 import shutil
 import signal
+import subprocess
 import sys
 import time
 
@@ -11,7 +12,7 @@ import pytest
 
 from support.commands import ok, run
 from support.nodes import Nodes
-from support.paths import PROGRAM
+from support.paths import BROKER, PROGRAM
 from support.ports import free_port
 from support.waiting import until
 
@@ -133,6 +134,25 @@ def test_commands_for_a_stopped_copy_do_not_reach_the_original(start_cluster, tm
     link.unlink()
     link.symlink_to(cluster.directory)
     assert "posts" in ok(PROGRAM, "topics", "list", "--data-dir", link).text
+
+
+def test_a_stopped_copy_is_refused_if_the_owner_of_its_ports_is_unknown(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1)
+    cluster.create_topic("posts", 1, 1)
+    cluster.down()
+    copy = shutil.copytree(cluster.directory, tmp_path / "copy")
+    # As on macOS or with Apache Kafka, the process does not show which directory it serves.
+    config = shutil.copy(cluster.directory / "broker-1/server.properties", tmp_path)
+    with subprocess.Popen([BROKER, "--config", config], stdout=subprocess.DEVNULL) as broker:
+        try:
+            listing = (PROGRAM, "topics", "list", "--data-dir", cluster.directory)
+            until(lambda: "posts" in run(*listing).text, 60, "the original answers")
+            for words in (["status"], ["topics", "delete", "posts"]):
+                refusal = run(PROGRAM, *words, "--data-dir", copy)
+                assert refusal.code != 0 and f"is taken by process {broker.pid}" in refusal.error
+            assert "posts" in ok(*listing).text
+        finally:
+            broker.kill()
 
 
 def test_a_broker_whose_directory_is_deleted_restarts_and_catches_up(start_cluster):

@@ -50,8 +50,6 @@ package enum PortOwner {
 
   private static func name(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
 
-  static func hasListener(_ port: Int) -> Bool { !sockets(at: port).isEmpty }
-
   private static func sockets(at port: Int) -> Set<String> {
     Set(["/proc/net/tcp", "/proc/net/tcp6"].flatMap { listeners(read($0), at: port) })
   }
