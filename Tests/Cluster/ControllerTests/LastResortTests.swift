@@ -279,6 +279,24 @@ import Wire
     #expect(h.partition("t")?.hasLeader == true && h.partition("t")?.mayHaveLostRecords == false)
   }
 
+  @Test func anOfflinePartitionWithOneReplicaDoesNotMakeOthersALoss() {
+    var h = Harness.cluster {
+      $0.minInSyncReplicas = 1
+      $0.lastLeaderPatience = .seconds(3)
+    }
+    h.create("t", assignments: [[1, 2]])
+    h.create("single", assignments: [[2]])
+    h.kill(2)
+    h.start(2, incarnation: 102, directory: 102)
+    _ = h.alterPartition("t", isr: [1, 2])
+    for id in [Int32(1), 2] { h.kill(id) }
+    h.start(1, incarnation: 201)
+    h.start(2, incarnation: 202, directory: 102)
+    for id in [Int32(1), 2] { tell(&h, id, end: 100) }
+    #expect(h.partition("t")?.hasLeader == true && h.partition("t")?.mayHaveLostRecords == false)
+    #expect(h.partition("single")?.awaitsDisk == true)
+  }
+
   /// Voters 2 and 3 get new disks. That is safe only if this controller saw 2 recover before 3 failed.
   @Test(arguments: [false, true], [false, true]) func aMajorityOfNewVotersIsALoss(isNewTerm: Bool, isUnfenced: Bool) {
     var h = Harness.cluster()

@@ -146,10 +146,12 @@ extension MetadataImage {
     }
   }
 
+  /// A partition with one replica has nowhere to catch up from, and tracks its missing disk itself.
   private func hasCaughtUpEverywhere(_ id: BrokerID) -> Bool {
     let replicas: Set<TopicIDPartition> = partitionsByBroker[id] ?? []
+    guard replicas.count - (partitionsByMember[id]?.count ?? 0) <= leaderless.count else { return false }
     // The last known leader of a leaderless partition is a member, too.
-    return partitionsByMember[id]?.count == replicas.count && leaderless.isDisjoint(with: replicas)
+    return replicas.lazy.compactMap(partition).allSatisfy { $0.replicas.count == 1 || $0.hasLeader && $0.hasMember(id) }
   }
 
   private mutating func applyRemoveTopic(_ r: RemoveTopicRecord, _ delta: inout MetadataDelta) throws(MetadataError) {
