@@ -280,7 +280,10 @@ let platform: [Target] = part(
       ]),
     library(
       "BrokerLogs",
-      ["Erasure", "Sinks", "Database", "Social", "KafkaClient", "ClusterConnection", "Records", "JSON", "Primitives"]),
+      [
+        "Erasure", "Sinks", "Database", "Social", "KafkaClient", "ClusterConnection", "Redundancy", "Records", "Wire",
+        "JSON", "Primitives",
+      ]),
     library(
       "Eraser",
       [

@@ -12,6 +12,7 @@ import confluent_kafka
 import pytest
 from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, ConfigResource, OffsetSpec
 
+from support.api import API
 from support.paths import PROGRAM
 from support.platform.disk_search import places
 from support.platform.gateway import post
@@ -130,6 +131,15 @@ def site(request, start_cluster, tmp_path):
         site.machine.up()
         site.apply(post(2, "rain"))
         yield site
+
+
+def is_export_complete(machine, user):
+    def current_head():
+        answer = API(machine.gateway.port).ask("GET", f"/v1/users/{user}/export")
+        head = json.loads(answer.body.splitlines()[0])
+        return head.get("behind_ms") == 0 and head
+
+    return until(current_head, 60, "the export's lists are current", every=0.2)["complete"]
 
 
 def truncate_into_archive(site):
@@ -416,10 +426,34 @@ def test_erasure_reports_the_gaps_that_repartition_has_copied_across(site, lose)
         copy.up()
         copy.verify()
         for _ in range(2):
+            assert [is_export_complete(copy, user) for user in range(1, 7)] == [not lose] * 6
             report = json.loads(copy.ok("erase", "--now", "--timeout", 60, "-b", site.broker.bootstrap, "-o", "json"))
             assert report["partitions_with_gaps"] == (["user-actions-0"] if lose else [])
     finally:
         copy.down()
+
+
+def test_erasure_and_exports_report_a_deletion_that_replaced_disks_have_lost(start_cluster, tmp_path):
+    cluster = start_cluster()
+    cluster.tolerates_loss = True
+    cluster.create_topic("user-actions", 1, 3, [("retention.ms", "-1"), ("min.insync.replicas", "2")])
+    site = Site(cluster, tmp_path / "machine", None)
+    try:
+        site.machine.up()
+        deletion = {"type": "delete", "user_id": 4, "post_id": site.apply(post(4, "medlarway"))["post_id"]}
+        cluster.kill(3)
+        site.apply(deletion)
+        site.machine.down()
+        cluster.down()
+        for broker in (1, 2):
+            shutil.rmtree(cluster.log_directory(broker))
+        cluster.up(waits=False)
+        until(lambda: "user-actions" in [loss["topic"] for loss in cluster.status()["data_loss"]], 60, "the loss")
+        site.machine.up()
+        assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == ["user-actions-0"]
+        assert not is_export_complete(site.machine, 4)
+    finally:
+        site.machine.down()
 
 
 def test_a_source_that_is_truncated_after_its_copy_has_no_gap(site):

@@ -10,7 +10,7 @@ package final class BrokerLogs: Logs, @unchecked Sendable {
   private let servers: String
   private let clientID: String
   private let timeouts: TopicLeaders.Patience
-  private let nodes: NodeAdmin
+  let nodes: NodeAdmin
   private let prefix: String
   private var readers: [String: TopicReader] = [:]
 

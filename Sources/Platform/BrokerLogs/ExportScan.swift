@@ -17,14 +17,14 @@ package struct ExportScan {
   /// Up to this many users, searching a record for their names is cheaper than parsing it.
   private static let mostSearchedNames = 4
 
-  private let logs: any Logs
+  private let logs: BrokerLogs
   private let counts: PartitionCounts
   private let maximumBytes: Int
   private var jobs: [UserID: Job] = [:]
   private var cursors: [PartitionName: (log: EventLog, offset: Int64)] = [:]
 
   /// `maximumBytes` limits the records of one user. All users together may have twice as much.
-  package init(_ logs: any Logs, counts: PartitionCounts, maximumBytes: Int) {
+  package init(_ logs: BrokerLogs, counts: PartitionCounts, maximumBytes: Int) {
     self.logs = logs
     self.counts = counts
     self.maximumBytes = maximumBytes
@@ -39,7 +39,7 @@ package struct ExportScan {
       for partition in job.records.partitions {
         let log = try EventLog(partition, in: logs)
         let end = max(log.start, try logs.offset(of: .events(partition), at: .stable))
-        if partition == job.records.own { job.records.isComplete = log.isWhole }
+        if partition == job.records.own { job.records.isComplete = try hasNoKnownLoss(log) }
         guard log.first < end else { continue }
         job.unread[partition] = RangeSet(log.first..<end)
         if cursors[partition] == nil { cursors[partition] = (log, log.first) }
@@ -48,6 +48,12 @@ package struct ExportScan {
       job.failure = error
     }
     jobs[user] = job
+  }
+
+  private func hasNoKnownLoss(_ log: EventLog) throws -> Bool {
+    guard log.isWhole, try !logs.partitionsWithReportedLoss(counts).contains(log.partition) else { return false }
+    // The archive need not have the probe with a `SourceGap`.
+    return try log.edition == nil || Journal(in: logs).sourceGaps.isEmpty
   }
 
   /// The next step returns a failure for this user.
@@ -84,7 +90,8 @@ package struct ExportScan {
       guard let user = UserRecords.owner(of: record), needs[user]?.contains(record.offset) == true else { continue }
       jobs[user]?.records.add(record, of: partition)
     }
-    let hasLoss = partition.topic == .userActions && (piece.hasHoles || !cursor.log.isWhole)
+    let hasSourceGap: Bool = piece.records.contains { !SourceGap.partitions(in: $0).isEmpty }
+    let hasLoss = partition.topic == .userActions && (piece.hasHoles || hasSourceGap || !cursor.log.isWhole)
     for (user, unread) in needs {
       let rest = unread.subtracting(RangeSet(offset..<piece.next))
       jobs[user]?.unread[partition] = rest.isEmpty ? nil : rest

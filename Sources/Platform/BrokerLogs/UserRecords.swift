@@ -15,7 +15,7 @@ package struct UserRecords: Sendable {
   private let counts: PartitionCounts
   private var records: [PartitionName: [StoredRecord]] = [:]
   private(set) var bytes = 0
-  /// False if `user-actions` has lost its first records.
+  /// False if `user-actions` has lost records.
   package internal(set) var isComplete = true
 
   init(of user: UserID, counts: PartitionCounts) {

@@ -44,8 +44,8 @@ struct CopyProgress {
   private var oldestOriginal: Int64 = .max
   /// For each new partition that has lost its first records, the time before which its retention deletes a copy.
   var expiredBefore: [Int32: Int64] = [:]
-  /// The partitions that a `SourceGap` in the new topic names.
-  private var markedGaps: Set<String> = []
+  /// For each new partition, the partitions that a `SourceGap` in it names.
+  private var markedGaps: [Int32: Set<String>] = [:]
 
   init(from source: String, to target: String) {
     self.source = source
@@ -55,7 +55,7 @@ struct CopyProgress {
 
   /// Takes the next record of a new partition. Throws if it was copied from another topic.
   mutating func note(_ record: StoredRecord, in partition: Int32) throws(BrokerError) {
-    markedGaps.formUnion(SourceGap.partitions(in: record))
+    for gap in SourceGap.partitions(in: record) { markedGaps[partition, default: []].insert(gap) }
     if record.headers.isEmpty, let value = record.value, Blank.isMarked(value) {
       redactedSlots.insert(Slot(partition: partition, timestamp: record.timestamp))
       if let id = Self.id(in: value) { redactedIDs[record.timestamp, default: []].insert(id) }
@@ -144,17 +144,17 @@ struct CopyProgress {
     return Self.probe(with: headers, at: timestamp)
   }
 
-  /// Returns the `SourceGap` to write, unless the new topic names all these partitions.
-  mutating func mark(gaps: Set<String>, at timestamp: Int64) -> TopicWriter.Record? {
-    let unmarked: [String] = gaps.subtracting(markedGaps).sorted()
-    markedGaps.formUnion(unmarked)
-    return unmarked.isEmpty ? nil : Self.probe(with: unmarked.map(SourceGap.header), at: timestamp)
+  /// Returns the `SourceGap` to write, unless the new partition names all these partitions.
+  mutating func mark(gaps: Set<String>, in partition: Int32, at timestamp: Int64) -> TopicWriter.Record? {
+    let unmarked: [String] = gaps.subtracting(markedGaps[partition] ?? []).sorted()
+    markedGaps[partition, default: []].formUnion(unmarked)
+    return unmarked.isEmpty ? nil : Self.probe(with: unmarked.map(SourceGap.header), in: partition, at: timestamp)
   }
 
-  private static func probe(with headers: [Header], at timestamp: Int64) -> TopicWriter.Record {
+  private static func probe(with headers: [Header], in partition: Int32 = 0, at timestamp: Int64) -> TopicWriter.Record {
     var random = SystemRandomNumberGenerator()
     let value: [UInt8] = Array(#"{"id":"\#(EventID(milliseconds: timestamp, using: &random))","type":"probe"}"#.utf8)
-    return TopicWriter.Record(partition: 0, value: value, headers: headers, timestamp: timestamp)
+    return TopicWriter.Record(partition: partition, value: value, headers: headers, timestamp: timestamp)
   }
 
   private static func id(in value: [UInt8]) -> EventID? {

@@ -160,9 +160,14 @@ public struct TopicCopy {
     gaps.insert("\(original.name)-\(number)")
   }
 
-  /// `timestamp` is that of a nearby copy, because consumers measure time by their log.
+  /// Marks every partition, because an export reads only one. `timestamp` is that of a nearby copy, because
+  /// consumers measure time by their log.
   private mutating func markGaps(at timestamp: Int64) async throws {
-    if let probe = progress.mark(gaps: gaps, at: timestamp) { _ = try await writer.write([probe]) }
+    guard !gaps.isEmpty else { return }
+    let probes: [TopicWriter.Record] = (0..<counts[topic]).compactMap { partition in
+      progress.mark(gaps: gaps, in: partition, at: timestamp)
+    }
+    if !probes.isEmpty { _ = try await writer.write(probes) }
   }
 
   private mutating func write(_ batch: [TopicWriter.Record]) async throws {

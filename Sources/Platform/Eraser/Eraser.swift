@@ -75,8 +75,10 @@ package struct Eraser: Sendable {
 
   /// Each erasure archives the partitions with a new gap, so their editions know all gaps up to the last cut.
   private func partitionsWithGaps(_ counts: PartitionCounts, in logs: any Logs) throws -> [String] {
-    try PartitionNumbers(counts).names
-      .filter { try $0.topic == .userActions && Edition.newest(of: $0, in: logs)?.completeSince ?? 0 > 0 }
+    let reported: [PartitionName] = try BrokerLogs(servers: options.servers).partitionsWithReportedLoss(counts)
+    return try PartitionNumbers(counts).names
+      .filter { $0.topic == .userActions }
+      .filter { try reported.contains($0) || Edition.newest(of: $0, in: logs)?.completeSince ?? 0 > 0 }
       .map { "\(LogName.events($0))" }
   }
 
