@@ -1,6 +1,7 @@
 """A directory is moved while it is in use, and a backup takes its place."""
 
 import itertools
+import json
 import os
 import shutil
 import signal
@@ -10,6 +11,7 @@ import time
 
 import pytest
 
+from support.cluster import CLUSTER_ALONE
 from support.commands import ok, run
 from support.nodes import Nodes
 from support.paths import BROKER, PROGRAM
@@ -136,13 +138,16 @@ def test_commands_for_a_stopped_copy_do_not_reach_the_original(start_cluster, tm
     assert "posts" in ok(PROGRAM, "topics", "list", "--data-dir", link).text
 
 
-def test_a_stopped_copy_is_refused_if_the_owner_of_its_ports_is_unknown(start_cluster, tmp_path):
+@pytest.mark.parametrize("is_owner_known", [False, True])
+def test_a_broker_that_is_started_by_hand_belongs_to_the_directory_of_its_logs(start_cluster, tmp_path, is_owner_known):
     cluster = start_cluster(brokers=1)
     cluster.create_topic("posts", 1, 1)
     cluster.down()
     copy = shutil.copytree(cluster.directory, tmp_path / "copy")
-    # As on macOS or with Apache Kafka, the process does not show which directory it serves.
-    config = shutil.copy(cluster.directory / "broker-1/server.properties", tmp_path)
+    config = copy / "broker-1/server.properties"
+    if not is_owner_known:
+        # As on macOS or with Apache Kafka, the process shows no data directory.
+        config = shutil.copy(config, tmp_path)
     with subprocess.Popen([BROKER, "--config", config], stdout=subprocess.DEVNULL) as broker:
         try:
             listing = (PROGRAM, "topics", "list", "--data-dir", cluster.directory)
@@ -151,8 +156,35 @@ def test_a_stopped_copy_is_refused_if_the_owner_of_its_ports_is_unknown(start_cl
                 refusal = run(PROGRAM, *words, "--data-dir", copy)
                 assert refusal.code != 0 and f"is taken by process {broker.pid}" in refusal.error
             assert "posts" in ok(*listing).text
+            assert [(row["state"], row["pid"]) for row in cluster.status()["brokers"]] == [("running", broker.pid)]
+            assert f"kill {broker.pid}" in run(PROGRAM, "down", "--data-dir", cluster.directory).error
+            assert f"process {broker.pid}" in run(PROGRAM, "up", "--data-dir", cluster.directory).error
         finally:
             broker.kill()
+
+
+def test_a_copy_that_takes_the_ports_of_killed_brokers_is_not_mistaken_for_them(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1)
+    cluster.down()
+    copy = shutil.copytree(cluster.directory, tmp_path / "copy")
+    cluster.up()
+    cluster.kill(1)
+    words = [PROGRAM, "status", "--watch", "-o", "json", "--data-dir", cluster.directory]
+    with subprocess.Popen(words, stdout=subprocess.PIPE) as watch:
+        try:
+            watch.stdout.readline()
+            ok(PROGRAM, "up", "--detach", "--data-dir", copy, *CLUSTER_ALONE)
+            refusal = run(PROGRAM, "topics", "create", "posts", "--data-dir", cluster.directory)
+            assert f"is taken by the cluster in {copy.resolve()}" in refusal.error
+            end = (time.time() + 5) * 1000
+            for line in map(json.loads, watch.stdout):
+                assert line["controller"] is None
+                if line["at"] > end:
+                    break
+            assert line["at"] > end and line["verdict"] == "unavailable"
+        finally:
+            watch.kill()
+            run(PROGRAM, "down", "--data-dir", copy)
 
 
 def test_a_broker_whose_directory_is_deleted_restarts_and_catches_up(start_cluster):

@@ -12,17 +12,31 @@ package enum PortOwner {
         return "another program"
       #endif
     }
-    guard let directory = cluster(of: process) else {
+    guard let cluster = cluster(of: process), cluster.isSupervised else {
       return "process \(process) (\(words(of: process).first.map { name($0) } ?? "unknown"))"
     }
-    return "the cluster in \(directory) (to stop it: \(ClusterPlace.directory(directory).command("down")))"
+    return "the cluster in \(cluster.directory) (to stop it: \(ClusterPlace.directory(cluster.directory).command("down")))"
   }
 
-  /// The data directory of the cluster that listens on the port. Nil if none is known to.
-  static func cluster(at port: Int) -> String? { process(at: port).flatMap(cluster(of:)) }
+  struct Cluster {
+    var directory: String
+    /// False for a broker that was started by hand. Its configuration may name the logs of another directory.
+    var isSupervised: Bool
+  }
 
-  private static func cluster(of process: Int32) -> String? {
-    cluster(words(of: process), in: link("/proc/\(process)/cwd") ?? "")
+  /// The cluster that listens on the port. Nil if none is known to.
+  static func cluster(at port: Int) -> Cluster? { process(at: port).flatMap(cluster(of:)) }
+
+  private static func cluster(of process: Int32) -> Cluster? {
+    let arguments: [String] = words(of: process)
+    guard let directory = cluster(arguments, in: link("/proc/\(process)/cwd") ?? "") else { return nil }
+    let isBroker: Bool = arguments.first.map(name) == "streamsocial-broker"
+    return Cluster(directory: directory, isSupervised: !isBroker || parentName(of: process) == "streamsocial")
+  }
+
+  private static func parentName(of process: Int32) -> String? {
+    let line: Substring? = read("/proc/\(process)/status").split(separator: "\n").first { $0.hasPrefix("PPid:") }
+    return line.flatMap { Int32($0.filter(\.isNumber)) }.flatMap { words(of: $0).first.map(name) }
   }
 
   private static func words(of process: Int32) -> [String] {

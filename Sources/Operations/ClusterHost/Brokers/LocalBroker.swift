@@ -14,7 +14,7 @@ public struct LocalBroker: Sendable, Equatable {
   /// How its last process ended: true after a clean shutdown, otherwise false. Nil if it runs, or if this is unknown.
   public var endedInOrder: Bool?
 
-  /// The brokers of the cluster in a data directory. Without a supervisor, all are stopped.
+  /// The brokers of the cluster in a data directory. Without a supervisor, the locks on their logs show which run.
   public static func all(in path: String) async throws(ClusterError) -> [LocalBroker] {
     guard let description = try ClusterDirectory(path).description() else {
       throw ClusterError(
@@ -23,6 +23,11 @@ public struct LocalBroker: Sendable, Equatable {
     }
     let answer = try? await JSON(parsing: SupervisorDirectory(path).ask("processes"))
     return description.options.brokerIDs.map { id in
+      if answer == nil, let holder = ClusterDirectory(path).lockHolder(ofBroker: id) {
+        return LocalBroker(
+          id: id, processID: holder > 0 ? holder : nil, state: "running", port: description.options.clientPort(of: id),
+          metricsURL: description.metricsURL(of: id))
+      }
       let entry = answer?.array?.first { $0["id"] == id.json }
       return LocalBroker(
         id: id, processID: entry?["pid"]?.integer.map(Int32.init(truncatingIfNeeded:)),

@@ -85,6 +85,13 @@ actor ClusterCollector {
     let starvation = Starvation()
     var observation = ClusterObservation(at: now())
     observation.processes = await options.processes?()
+    if options.ownsPorts?() == false {
+      observation.answers = (observation.processes ?? []).map { process in
+        .init(broker: process.broker, answered: false, reason: "another program has its port", wasRefused: true)
+      }
+      observation.wasStarved = starvation.end()
+      return observation
+    }
     let pages = Task { [processes = observation.processes] in await scrape(processes, by: deadline) }
     let certificates = Task { [controllers] in await controllers.look(by: deadline) }
     let users = Task { [platform] in await platform.observe(by: deadline) }

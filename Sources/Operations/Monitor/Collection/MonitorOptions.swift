@@ -12,6 +12,8 @@ public struct MonitorOptions: Sendable {
   public var metricsURLs: [Int32: String] = [:]
   /// The processes that a supervisor on this machine knows, if there is one. Called in each round.
   public var processes: (@Sendable () async -> [ClusterObservation.Process])?
+  /// False while other brokers would answer in place of this machine's. Called in each round.
+  package var ownsPorts: (@Sendable () -> Bool)?
   /// The metrics pages of that supervisor's nodes that are only controllers.
   public var controllerMetricsURLs: (@Sendable () -> [Int32: String])?
   /// The social platform on this machine, if it runs here. Called in each round.

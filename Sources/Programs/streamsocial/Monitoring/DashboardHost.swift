@@ -80,6 +80,7 @@ final class DashboardHost: Sendable {
     try Alerting.apply(arguments, to: &monitoring)
     monitoring.webhookTrouble = say
     monitoring.processes = { cluster.brokerStates().map { .init($0) } }
+    monitoring.ownsPorts = { ClusterDirectory(cluster.directory.path).ownsPorts }
     monitoring.controllerMetricsURLs = { Watching.controllerMetricsURLs(in: cluster.directory.path) }
     PlatformWatch.watch(cluster.options.dataDirectory, in: &monitoring)
     if arguments[port] > 0 {

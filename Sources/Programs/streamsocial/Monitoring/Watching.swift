@@ -14,6 +14,7 @@ enum Watching {
     guard let path = local else { return options }
     try ClusterDirectory(path).requireOwnPorts()
     options.processes = { (try? await LocalBroker.all(in: path)).map { $0.map { .init($0) } } ?? [] }
+    options.ownsPorts = { ClusterDirectory(path).ownsPorts }
     options.controllerMetricsURLs = { controllerMetricsURLs(in: path) }
     return options
   }
