@@ -27,7 +27,8 @@ extension ClusterDirectory {
   private func customLogDirectory(of broker: Int32) -> String? {
     let properties: PropertiesFile = PropertiesFile(LocalFiles.read("\(path)/broker-\(broker)/server.properties") ?? "")
     guard let first: Substring = properties["log.dirs"]?.split(separator: ",").first else { return nil }
-    let isInCluster: Bool = first.hasSuffix("/broker-\(broker)/data") && LocalFiles.exists("\(first)/../../cluster.json")
+    let isInCluster: Bool =
+      first.hasSuffix("/broker-\(broker)/data") && LocalFiles.exists("\(first)/../../cluster.json")
     return isInCluster ? nil : String(first)
   }
 

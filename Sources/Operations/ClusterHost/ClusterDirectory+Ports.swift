@@ -16,9 +16,8 @@ extension ClusterDirectory {
     let problem: String = "the cluster in \(path) is stopped, and its port \(port) is taken by"
     if let other: String = owner?.directory, resolvedPath(other) != resolvedPath(path) {
       if allowsUnrelated, LocalFiles.read("\(other)/cluster.id") != LocalFiles.read("\(path)/cluster.id") { return }
-      throw ClusterError(
-        .environment,
-        "\(problem) the cluster in \(other). If you mean that one, run: \(ClusterPlace.directory(other).command("status"))")
+      let status: String = ClusterPlace.directory(other).command("status")
+      throw ClusterError(.environment, "\(problem) the cluster in \(other). If you mean that one, run: \(status)")
     }
     // Somebody may have deleted the lock files of our own brokers.
     if owner.map(\.isSupervised) ?? allowsUnrelated { return }

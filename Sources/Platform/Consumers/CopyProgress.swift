@@ -141,7 +141,7 @@ struct CopyProgress {
     let headers: [Header] = news.map { number, event in
       (Self.checkpointHeader, Array("\(source)@\(number)@\(event.offset)@\(event.timestamp)".utf8))
     }
-    return Self.probe(with: headers, at: timestamp)
+    return Self.probe(with: headers, in: 0, at: timestamp)
   }
 
   /// Returns the `SourceGap` to write, unless the new partition names all these partitions.
@@ -151,7 +151,7 @@ struct CopyProgress {
     return unmarked.isEmpty ? nil : Self.probe(with: unmarked.map(SourceGap.header), in: partition, at: timestamp)
   }
 
-  private static func probe(with headers: [Header], in partition: Int32 = 0, at timestamp: Int64) -> TopicWriter.Record {
+  private static func probe(with headers: [Header], in partition: Int32, at timestamp: Int64) -> TopicWriter.Record {
     var random = SystemRandomNumberGenerator()
     let value: [UInt8] = Array(#"{"id":"\#(EventID(milliseconds: timestamp, using: &random))","type":"probe"}"#.utf8)
     return TopicWriter.Record(partition: partition, value: value, headers: headers, timestamp: timestamp)

@@ -72,7 +72,8 @@ extension Eraser {
       if !partitionsWithGaps.isEmpty {
         places.append(
           "in the log, if the deletion was among the events that \(partitionsWithGaps.joined(separator: ", ")) lost "
-            + "to retention, compaction, DeleteRecords or a failure. Send such a deletion again, and repeat the erasure")
+            + "to retention, compaction, DeleteRecords or a failure. "
+            + "Send such a deletion again, and repeat the erasure")
       }
       places += otherPlatforms.exceptions
       return places.isEmpty ? "" : ", except " + places.joined(separator: ". It also remains ")
