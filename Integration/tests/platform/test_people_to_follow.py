@@ -7,21 +7,31 @@ from support.waiting import until
 
 
 @pytest.fixture(scope="module")
-def gateway(cluster, scratch):
-    consumers = [Consumer(group, cluster, scratch) for group in ("timeline", "recommendations")]
+def consumers(cluster, scratch):
+    return {group: Consumer(group, cluster, scratch) for group in ("timeline", "recommendations")}
+
+
+@pytest.fixture(scope="module")
+def gateway(cluster, scratch, consumers):
     gateway = Gateway(cluster.bootstrap, scratch, "--create-topics")
     gateway.wait_for_consumers("users/1", "users/1/recommendations")
     yield gateway
-    assert [process.end() for process in (gateway, *consumers)] == [0, 0, 0]
+    assert [process.end() for process in (gateway, *consumers.values())] == [0, 0, 0]
 
 
-def test_a_running_gateway_takes_a_new_model_and_leaves_out_the_dismissed(gateway):
+def test_a_running_gateway_takes_a_new_model_and_leaves_out_the_dismissed(gateway, consumers):
     def offered():
         return {one.pop("user_id"): one for one in gateway.get("/v1/users/1/recommendations")["recommendations"]}
 
-    for user, target in ((1, 2), (2, "ada"), ("ada", 4), (5, 1)):
-        gateway.post({"type": "follow", "user_id": user, "target_id": target})
-    gateway.post({"type": "post", "user_id": 6, "text": "hello"})
+    follows = ((1, 2), (2, "ada"), ("ada", 4), (5, 1))
+    events = [{"type": "follow", "user_id": user, "target_id": target} for user, target in follows]
+    for event in (*events, {"type": "post", "user_id": 6, "text": "hello"}):
+        at = gateway.post(event)["at"]
+        targets = [f"/v1/{path}?after={at}" for path in ("users/1", "users/1/recommendations")]
+        until(lambda pages=targets: all(gateway.get(page)["behind_ms"] == 0 for page in pages), 60, "the event is read")
+    # A consumer trains at its start. The pause after that grows with the duration, to minutes on a busy machine.
+    assert consumers["recommendations"].end() == 0
+    consumers["recommendations"].start()
     wanted = {"ada": {"followed_by": 2}, 4: {"nearby": True}, 5: {"follows_you": True}, 6: {"active": True}}
     until(lambda: offered() == wanted, 180, "the gateway has a model with all follows")
 
