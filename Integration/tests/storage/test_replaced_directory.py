@@ -1,5 +1,6 @@
 """A directory is moved while it is in use, and a backup takes its place."""
 
+import fcntl
 import itertools
 import json
 import os
@@ -157,6 +158,9 @@ def test_a_broker_that_is_started_by_hand_belongs_to_the_directory_of_its_logs(s
                 assert refusal.code != 0 and f"is taken by process {broker.pid}" in refusal.error
             assert "posts" in ok(*listing).text
             assert [(row["state"], row["pid"]) for row in cluster.status()["brokers"]] == [("running", broker.pid)]
+            with open(cluster.directory / "lock") as supervisor:
+                fcntl.flock(supervisor, fcntl.LOCK_EX)
+                assert [row["state"] for row in cluster.status()["brokers"]] == ["starting"]
             assert f"kill {broker.pid}" in run(PROGRAM, "down", "--data-dir", cluster.directory).error
             assert f"process {broker.pid}" in run(PROGRAM, "up", "--data-dir", cluster.directory).error
         finally:

@@ -24,8 +24,10 @@ public struct LocalBroker: Sendable, Equatable {
     let answer = try? await JSON(parsing: SupervisorDirectory(path).ask("processes"))
     return description.options.brokerIDs.map { id in
       if answer == nil, let holder = ClusterDirectory(path).lockHolder(ofBroker: id) {
+        // A supervisor takes commands only after its start.
+        let state: String = SupervisorDirectory(path).isInUse ? "starting" : "running"
         return LocalBroker(
-          id: id, processID: holder > 0 ? holder : nil, state: "running", port: description.options.clientPort(of: id),
+          id: id, processID: holder > 0 ? holder : nil, state: state, port: description.options.clientPort(of: id),
           metricsURL: description.metricsURL(of: id))
       }
       let entry = answer?.array?.first { $0["id"] == id.json }
