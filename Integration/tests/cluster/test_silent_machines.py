@@ -94,7 +94,9 @@ def test_the_demo_shows_a_pause_with_the_groups_that_it_is_given(engine, port, s
     words = ["demo", "--engine", engine, "--port", port, "--data-dir", scratch / "demo", "--dashboard-port", 0]
     words += ["--fault", "pause", "--kill", "controller", "--groups", 2, "--duration", 12, "--rate", 500, "-o", "json"]
     result = json.loads(ok(PROGRAM, *words, limit=240).text)
-    assert (result["fault"], result["acknowledged"], result["duplicated"]) == ("pause", 6000, 0)
+    assert (result["fault"], result["sent"], result["lost"], result["duplicated"]) == ("pause", 6000, 0, 0)
+    # librdkafka reports no offset for a batch that a later batch's response has acknowledged.
+    assert result["unknown"] < 250
     assert result["groups"] == {"notifications": {"missed": 0}, "analytics": {"missed": 0}}
     # Writes waited for the failover, so the pause had an effect.
     assert result["slowest_write_ms"] > 500 and result["consumer_standstill_ms"] > 500
