@@ -36,8 +36,14 @@ class Relay:
         with client, contextlib.suppress(OSError), socket.create_connection(("127.0.0.1", self.target)) as server:
             self._sockets.add(client)
             if not self.is_closed:
-                threading.Thread(target=self._copy, args=(server, client), daemon=True).start()
+                responses = threading.Thread(target=self._copy, args=(server, client), daemon=True)
+                responses.start()
                 self._copy(client, server)
+                # A new connection reuses a closed socket's descriptor, so no thread may still be about to use it.
+                for end in (client, server):
+                    with contextlib.suppress(OSError):
+                        end.shutdown(socket.SHUT_RDWR)
+                responses.join()
         self._sockets.discard(client)
 
     @staticmethod
