@@ -13,14 +13,14 @@ import pytest
 
 from support.protocol import access_matrix as matrix
 from support.commands import run
-from support.protocol.frames import INVALID_REQUEST, Closed, Connection
+from support.protocol.frames import INVALID_REQUEST, Closed, Connection, compact_string, unsigned_varint
 from support.protocol.messages import ask
 from support.paths import PROGRAM, ROOT
 from support.protocol.transactions import ManualProducer
 from support.waiting import until
 
 RECORDED = ROOT / "Integration" / "recorded" / "access.json"
-CLUSTER_AUTHORIZATION_FAILED, THROTTLING_QUOTA_EXCEEDED = 31, 89
+TOPIC_AUTHORIZATION_FAILED, CLUSTER_AUTHORIZATION_FAILED, THROTTLING_QUOTA_EXCEEDED = 29, 31, 89
 TRANSACTIONAL_ID_AUTHORIZATION_FAILED, TRANSACTIONAL_ID_NOT_FOUND = 53, 105
 AUTHORIZER = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
 
@@ -171,6 +171,28 @@ def test_a_worker_without_describe_configs_follows_the_offset_reset_of_its_group
         until(lambda: ask(connection, "DescribeAcls", 3, wanted)["resources"], 30, "the denial has arrived")
     ended = run(PROGRAM, "consume", matrix.SEEN, "--share-group", "mailers", "-o", "start", "-b", guarded.bootstrap)
     assert ended.code != 0 and "has share.auto.offset.reset=latest" in ended.error
+
+
+@pytest.mark.embedded_only
+def test_describe_on_a_topic_reveals_its_losses_and_nothing_else(guarded, prepared):
+    cluster_reports, losses_only = 10_000, 10_011
+
+    def describe_log_dirs(topic, *tags):
+        """The error code, and the rest of the response."""
+        fields = b"".join(unsigned_varint(tag) + b"\x00" for tag in tags)
+        body = b"\x02" + compact_string(topic) + b"\x01\x00" + unsigned_varint(len(tags)) + fields
+        with Stranger(guarded.address(1)) as stranger:
+            stranger.send(stranger.frame(35, 4, body, flexible=True))
+            response = stranger.receive_frame()
+        return int.from_bytes(response[9:11]), response[11:]
+
+    with guarded.connect(1) as connection:
+        matrix.grant([connection], [matrix.seen(matrix.DESCRIBE)])
+    code, report = describe_log_dirs(matrix.SEEN, losses_only)
+    assert code == 0
+    assert describe_log_dirs(matrix.SEEN, cluster_reports, losses_only) == (0, report)
+    assert describe_log_dirs(matrix.SEEN, cluster_reports)[0] == CLUSTER_AUTHORIZATION_FAILED
+    assert describe_log_dirs(matrix.MISSING, losses_only)[0] == TOPIC_AUTHORIZATION_FAILED
 
 
 def test_a_page_of_topics_names_no_hidden_one(guarded, prepared):

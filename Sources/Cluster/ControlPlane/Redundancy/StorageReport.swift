@@ -30,6 +30,22 @@ extension DescribeLogDirsResponse {
 }
 
 extension DescribeLogDirsRequest {
+  private static let lossQueryTag: UInt32 = 10_011
+
+  /// Asks only for the lost ranges of one topic. This requires DESCRIBE on that topic instead of the cluster.
+  package init(lossesOf topic: String) {
+    self.init()
+    var row = DescribableLogDirTopic()
+    row.topic = topic
+    topics = [row]
+    unknownTags.fields = [.init(tag: Self.lossQueryTag, bytes: [])]
+  }
+
+  /// The topic of a request that `init(lossesOf:)` has made.
+  package var topicOfLossQuery: String? {
+    unknownTags.fields.contains { $0.tag == Self.lossQueryTag } ? topics?.first?.topic : nil
+  }
+
   /// Reported losses that the broker is to forget before it responds. This requires ALTER on the cluster.
   package var acknowledgedLosses: [LossSet.Version] {
     get { unknownTags[StorageReport.tag] }

@@ -1,4 +1,5 @@
 import Primitives
+import Redundancy
 import Security
 import Wire
 
@@ -210,5 +211,14 @@ extension CreatePartitionsRequest: AuthorizedRequest {
         return row
       }
     }
+  }
+}
+
+extension DescribeLogDirsRequest: AuthorizedRequest {
+  mutating func authorize(_ access: Access, _ context: RequestContext) -> Permission<DescribeLogDirsResponse> {
+    guard let topic = topicOfLossQuery else {
+      return access.allowsOnCluster(.describe) ? .granted : .refused(Response(.clusterAuthorizationFailed))
+    }
+    return access.allows(.describe, topic: topic) ? .granted : .refused(Response(.topicAuthorizationFailed))
   }
 }

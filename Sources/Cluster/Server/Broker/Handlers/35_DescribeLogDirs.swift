@@ -53,6 +53,17 @@ final class LogsHandler {
     return report
   }
 
+  /// Includes the losses whose topic is unknown. Those of share groups would reveal the groups' names.
+  private func lossResponse(for topic: String) -> DescribeLogDirsResponse {
+    var report = StorageReport()
+    report.losses.entries = partitions.data.storage.losses.replicated.lost.filter { loss in
+      loss.group == nil && (loss.topic == topic || loss.topic.isEmpty)
+    }
+    var response = DescribeLogDirsResponse()
+    response.storage = report
+    return response
+  }
+
   /// Returns the error, if there is one.
   private func acknowledge(_ losses: [LossSet.Version], _ context: RequestContext) -> ErrorCode? {
     guard !losses.isEmpty else { return nil }
@@ -83,6 +94,8 @@ final class LogsHandler {
   }
 
   func describeLogDirs(_ context: RequestContext, _ request: DescribeLogDirsRequest) {
+    // This comes first, because its sender may have no right on the cluster.
+    if let topic = request.topicOfLossQuery { return context.reply(lossResponse(for: topic)) }
     if let response = answerBroker(context, request) { return context.reply(response) }
     if let code = acknowledge(request.acknowledgedLosses, context) {
       return context.reply(DescribeLogDirsResponse(code))

@@ -96,7 +96,6 @@ package enum ServedApis {
 
 // Operators' queries
 extension DescribeQuorumRequest: ClusterRequest { static let right = AclOperation.describe }
-extension DescribeLogDirsRequest: ClusterRequest { static let right = AclOperation.describe }
 extension ListPartitionReassignmentsRequest: ControllersClusterRequest { static let right = AclOperation.describe }
 extension DescribeAclsRequest: ClusterRequest { static let right = AclOperation.describe }
 extension DescribeClientQuotasRequest: ClusterRequest { static let right = AclOperation.describeConfigs }
