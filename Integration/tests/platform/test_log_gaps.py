@@ -456,6 +456,34 @@ def test_erasure_and_exports_report_a_deletion_that_replaced_disks_have_lost(sta
         site.machine.down()
 
 
+def test_erasure_continues_after_the_loss_of_its_archive_is_accepted(site):
+    site.delete_a_post()
+    site.erase()
+    archive = confluent_kafka.TopicPartition("user-actions-history", 0, confluent_kafka.OFFSET_END)
+    site.admin.delete_records([archive]).popitem()[1].result(30)
+    site.apply({"type": "delete", "user_id": 4, "post_id": site.apply(post(4, "medlarway"))["post_id"]})
+    site.machine.down()
+    site.machine.up()
+    status = ["status", "-b", site.broker.bootstrap]
+    until(lambda: "the oldest deletion that is not erased" in site.machine.command(*status).text, 60, "status warns")
+    refusal = site.machine.command("erase", "--now", "-b", site.broker.bootstrap)
+    assert refusal.code == 1 and "refusals.md" in refusal.error
+
+    place = confluent_kafka.TopicPartition("user-actions", 0)
+    site.delete_records(site.admin.list_offsets({place: OffsetSpec.earliest()})[place].result(30).offset + 1)
+    assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == ["user-actions-0"]
+    assert not places(["medlarway"], site.broker.directory)
+    assert site.texts() == ["rain"]
+    assert "the archive of user-actions-0 has a gap" in site.machine.command("rebuild", "timeline", *status[1:]).error
+
+
+def test_a_forged_gap_header_cannot_control_the_terminal(site):
+    producer = confluent_kafka.Producer({"bootstrap.servers": site.broker.bootstrap})
+    producer.produce("user-actions", b"{}", headers={"streamsocial_source_gap": b"\x1b[2J\n" + b"x" * 1000})
+    assert producer.flush(30) == 0
+    assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == ["?[2J?" + "x" * 255]
+
+
 def test_a_source_that_is_truncated_after_its_copy_has_no_gap(site):
     end = site.end()
     site.apply(post(2, "sun"))

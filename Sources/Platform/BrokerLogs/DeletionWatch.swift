@@ -48,6 +48,10 @@ package final class DeletionWatch: Sendable {
       } catch {
         if error is DatabaseError || error is SocialReader.TimelineBehind { latest.withLock { $0 = nil } }
         if case BrokerError.refused(code: .topicAuthorizationFailed, _) = error { latest.withLock { $0 = nil } }
+        if case ErasureError.historyMissing = error, let last = search.journal.erasedUntil {
+          // The archive may have had a deletion from right after the last erasure.
+          latest.withLock { $0 = Finding(oldest: last, isInUse: true) }
+        }
         search.reader = nil
         try? await Task.sleep(for: .seconds(2))
       }

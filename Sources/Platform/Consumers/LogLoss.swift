@@ -10,12 +10,14 @@ import Social
 package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
   case cut(PartitionName)
   case compacted(PartitionName)
+  /// Records were already missing when erasure archived the partition.
+  case archivedGap(PartitionName)
   /// Nothing is missing yet, but the brokers may remove records at any moment.
   case compacting(SocialTopic)
 
   package var topic: SocialTopic {
     switch self {
-    case .cut(let partition), .compacted(let partition): partition.topic
+    case .cut(let partition), .compacted(let partition), .archivedGap(let partition): partition.topic
     case .compacting(let topic): topic
     }
   }
@@ -23,7 +25,9 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
   package var description: String {
     switch self {
     case .cut(let partition): "\(TopicPrefix.ofThisProcess)\(partition) no longer has its first records"
-    case .compacted(let partition): "compaction has removed records from \(TopicPrefix.ofThisProcess)\(partition)"
+    case .compacted(let partition):
+      "corruption or compaction has removed records from \(TopicPrefix.ofThisProcess)\(partition)"
+    case .archivedGap(let partition): "the archive of \(TopicPrefix.ofThisProcess)\(partition) has a gap"
     case .compacting(let topic): "\(topic.nameInCluster) has cleanup.policy=compact, which removes events"
     }
   }
@@ -66,7 +70,7 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
     // The results of the other topics expire, so their older records are not needed.
     let oldestNeeded = WallClock.milliseconds - partition.topic.retentionMilliseconds
     let since = start > 0 ? try await histories.beginning(of: partition).edition?.completeSince : 0
-    if let since, since > (partition.topic == .userActions ? 0 : oldestNeeded) { return .cut(partition) }
+    if let since, since > (partition.topic == .userActions ? 0 : oldestNeeded) { return .archivedGap(partition) }
     if since == nil, partition.topic == .userActions || start >= end { return .cut(partition) }
     var next = start
     while next < end {

@@ -85,7 +85,7 @@ enum Verify {
   }
 
   private static func words(_ finding: ResultsCheck.Finding) -> String {
-    if finding.logIsCompacted { return "unknown: compaction has removed records from the log" }
+    if finding.logIsCompacted { return "unknown: corruption or compaction has removed records from the log" }
     if let difference = finding.difference { return "differ: \(difference)" }
     if finding.logStartIsGone { return "unknown: the log no longer has its first records" }
     if finding.isOutdated { return "unknown: from an older version, until they are rebuilt" }
