@@ -167,6 +167,20 @@ def test_a_broker_that_is_started_by_hand_belongs_to_the_directory_of_its_logs(s
             broker.kill()
 
 
+def test_down_names_a_broker_that_was_started_by_hand_beside_the_supervisor(start_cluster):
+    cluster = start_cluster(brokers=1)
+    cluster.kill(1)
+    config = cluster.directory / "broker-1/server.properties"
+    with subprocess.Popen([BROKER, "--config", config], stdout=subprocess.DEVNULL) as broker:
+        try:
+            until(lambda: run(PROGRAM, "topics", "list", "-b", cluster.bootstrap).code == 0, 60, "the broker serves")
+            assert cluster.process_id(1) == broker.pid
+            refusal = run(PROGRAM, "down", "--data-dir", cluster.directory)
+            assert refusal.code == 1 and f"kill {broker.pid}" in refusal.error
+        finally:
+            broker.kill()
+
+
 def test_a_copy_that_takes_the_ports_of_killed_brokers_is_not_mistaken_for_them(start_cluster, tmp_path):
     cluster = start_cluster(brokers=1)
     cluster.down()

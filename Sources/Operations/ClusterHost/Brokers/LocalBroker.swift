@@ -14,7 +14,7 @@ public struct LocalBroker: Sendable, Equatable {
   /// How its last process ended: true after a clean shutdown, otherwise false. Nil if it runs, or if this is unknown.
   public var endedInOrder: Bool?
 
-  /// The brokers of the cluster in a data directory. Without a supervisor, the locks on their logs show which run.
+  /// The brokers of the cluster in a data directory. The locks on their logs show which run without the supervisor.
   public static func all(in path: String) async throws(ClusterError) -> [LocalBroker] {
     guard let description = try ClusterDirectory(path).description() else {
       throw ClusterError(
@@ -23,14 +23,14 @@ public struct LocalBroker: Sendable, Equatable {
     }
     let answer = try? await JSON(parsing: SupervisorDirectory(path).ask("processes"))
     return description.options.brokerIDs.map { id in
-      if answer == nil, let holder = ClusterDirectory(path).lockHolder(ofBroker: id) {
+      let entry = answer?.array?.first { $0["id"] == id.json }
+      if entry?["pid"]?.integer == nil, let holder = ClusterDirectory(path).lockHolder(ofBroker: id) {
         // A supervisor takes commands only after its start.
-        let state: String = SupervisorDirectory(path).isInUse ? "starting" : "running"
+        let state: String = answer == nil && SupervisorDirectory(path).isInUse ? "starting" : "running"
         return LocalBroker(
           id: id, processID: holder > 0 ? holder : nil, state: state, port: description.options.clientPort(of: id),
           metricsURL: description.metricsURL(of: id))
       }
-      let entry = answer?.array?.first { $0["id"] == id.json }
       return LocalBroker(
         id: id, processID: entry?["pid"]?.integer.map(Int32.init(truncatingIfNeeded:)),
         state: entry?["state"]?.string ?? "stopped",

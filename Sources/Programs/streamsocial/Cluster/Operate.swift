@@ -30,7 +30,7 @@ enum Operate {
     // First the platform, because it needs the brokers. If `up` runs both, this also stops the brokers.
     let endedPlatform = try await SupervisorDirectory.ofPlatform(in: directory.path).shutDown()
     let endedCluster = try await directory.shutDown()
-    if !endedCluster { try await ClusterDirectory(directory.path).waitForUnsupervisedBrokers() }
+    try await ClusterDirectory(directory.path).waitForUnsupervisedBrokers()
     let hasCluster = try ClusterDirectory(directory.path).description() != nil
     switch (endedPlatform, endedCluster || endedPlatform && hasCluster) {
     case (_, true):
