@@ -25,6 +25,7 @@ def create_platform_user(administer, cluster, file):
     for group in GROUPS:
         administer("acls", "allow", "app", "read", "--group", group)
     settings = (cluster.directory / "client.properties").read_text()
+    settings = settings.replace("=PLAIN", "=SCRAM-SHA-512").replace("plain.PlainLogin", "scram.ScramLogin")
     settings = re.sub(r'username="[^"]*"', 'username="app"', settings)
     file.write_text(re.sub(r'password="[^"]*"', f'password="{password}"', settings))
 

@@ -75,6 +75,11 @@ class Site:
         for answer in self.admin.delete_records([confluent_kafka.TopicPartition("user-actions", 0, before)]).values():
             answer.result(30)
 
+    def delete_archive(self):
+        archive = confluent_kafka.TopicPartition("user-actions-history", 0, confluent_kafka.OFFSET_END)
+        for answer in self.admin.delete_records([archive]).values():
+            answer.result(30)
+
     def wait_for_consumers(self, end):
         def is_read():
             rows = json.loads(self.machine.command("verify", "-b", self.broker.bootstrap, "-o", "json").text)
@@ -452,6 +457,8 @@ def test_erasure_and_exports_report_a_deletion_that_replaced_disks_have_lost(sta
         site.machine.up()
         assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == ["user-actions-0"]
         assert not is_export_complete(site.machine, 4)
+        site.machine.ok("repartition", "--partitions", 2, "--to-prefix", "v2.", "--once", "-b", cluster.bootstrap)
+        assert "source_gap" in site.machine.ok("consume", "v2.user-actions", "-e", "-b", cluster.bootstrap)
     finally:
         site.machine.down()
 
@@ -459,8 +466,7 @@ def test_erasure_and_exports_report_a_deletion_that_replaced_disks_have_lost(sta
 def test_erasure_continues_after_the_loss_of_its_archive_is_accepted(site):
     site.delete_a_post()
     site.erase()
-    archive = confluent_kafka.TopicPartition("user-actions-history", 0, confluent_kafka.OFFSET_END)
-    site.admin.delete_records([archive]).popitem()[1].result(30)
+    site.delete_archive()
     site.apply({"type": "delete", "user_id": 4, "post_id": site.apply(post(4, "medlarway"))["post_id"]})
     site.machine.down()
     site.machine.up()
@@ -475,6 +481,89 @@ def test_erasure_continues_after_the_loss_of_its_archive_is_accepted(site):
     assert not places(["medlarway"], site.broker.directory)
     assert site.texts() == ["rain"]
     assert "the archive of user-actions-0 has a gap" in site.machine.command("rebuild", "timeline", *status[1:]).error
+
+
+def test_a_scheduled_erasure_notices_that_its_copy_was_deleted(site):
+    scheduled = ["erase", "--timeout", 60, "-b", site.broker.bootstrap, "--erase-within"]
+
+    def is_copied():
+        # The copy is due after half a minute, and the deletion four seconds later.
+        site.machine.ok(*scheduled, 0.001)
+        journal = site.machine.ok("consume", "erasures", "-e", "--values", "-b", site.broker.bootstrap)
+        return json.loads(journal.splitlines()[-1])["plan"]["copied_at"]
+
+    site.delete_a_post()
+    site.wait_for_consumers(site.end())
+    until(is_copied, 120, "the archive is written", every=1)
+    site.delete_archive()
+    until(lambda: "must start again" in site.machine.command(*scheduled, 0.001).error, 30, "the refusal", every=1)
+    site.erase()
+    assert not places(["quincelane"], site.broker.directory)
+
+
+@pytest.mark.parametrize("site", ["sqlite", "postgres"], indirect=True)
+def test_erasure_removes_the_evidence_of_a_report_that_the_log_has_lost(site):
+    def report(text):
+        target = site.apply(post(4, text))["post_id"]
+        site.apply({"type": "report", "user_id": 5, "post_id": target, "reason": "abuse"})
+        return target
+
+    unlawful = report("medlarway")
+    site.truncate()
+    site.apply({"type": "take_down", "user_id": 6, "post_id": unlawful, "reason": "abuse", "erase": True})
+    report("still to be judged")
+    assert json.loads(site.erase("-o", "json"))["reports_with_evidence"] == 1
+    assert not places(["medlarway"], site.machine.directory)
+
+
+@pytest.mark.parametrize("site", ["sqlite", "postgres"], indirect=True)
+def test_an_erased_log_with_new_offsets_does_not_pass_for_a_whole_one(site, start_cluster, tmp_path):
+    site.block()
+    site.delete_a_post()
+    site.erase()
+    site.apply(post(2, "sun"))
+    site.machine.down()
+    if site.server:
+        site.server.sql("DROP DATABASE social", "postgres")
+        site.server.sql("CREATE DATABASE social OWNER social", "postgres")
+    other = start_cluster("other", brokers=1)
+    for topic in ("user-actions", "user-actions-history"):
+        site.machine.ok("topics", "save", topic, tmp_path / topic, "-b", site.broker.bootstrap)
+        other.command("topics", "restore", topic, tmp_path / topic, "-b", other.bootstrap)
+    copy = Site(other, tmp_path / "copy", site.server)
+    try:
+        copy.machine.up()
+        until(copy.refusals, 60, "the consumer refuses the gap")
+        assert copy.texts() is None
+        copy.accept_gap()
+        until(lambda: copy.texts() == ["sun"], 60, "the views have the rest of the log")
+        assert not is_export_complete(copy.machine, 2)
+        assert "refusals.md" in copy.machine.command("erase", "--now", "-b", other.bootstrap).error
+        assert "rain" in copy.machine.ok("consume", "user-actions-history", "-e", "-b", other.bootstrap)
+        words = ["repartition", "--partitions", 2, "--to-prefix", "v2.", "--once", "-b", other.bootstrap]
+        assert "--partial-log" in copy.machine.command(*words).error
+        copy.machine.ok(*words, "--partial-log")
+        assert "source_gap" in copy.machine.ok("consume", "v2.user-actions", "-e", "-b", other.bootstrap)
+    finally:
+        copy.machine.down()
+
+
+def test_erasure_keeps_the_archive_of_a_topic_that_was_created_again(site):
+    site.delete_a_post()
+    site.erase()
+    site.machine.down()
+    deletions = site.admin.delete_topics(["user-actions"])
+    deletions["user-actions"].result(30)
+    site.broker.create_topic("user-actions", 1, 1, [("retention.ms", "-1")])
+    shutil.rmtree(site.views)
+    site.machine.up()
+    site.delete_a_post()
+    site.wait_for_consumers(site.end())
+    assert "do not match" in site.machine.command("erase", "--now", "-b", site.broker.bootstrap).error
+    assert "rain" in site.machine.ok("consume", "user-actions-history", "-e", "-b", site.broker.bootstrap)
+    site.delete_archive()
+    site.erase()
+    assert not places(["quincelane"], site.broker.directory)
 
 
 def test_a_forged_gap_header_cannot_control_the_terminal(site):

@@ -7,7 +7,7 @@ import Wire
 extension BrokerLogs {
   /// The partitions of `user-actions` with an unacknowledged data loss. Their offsets need not show it, because new
   /// records reuse those of a lost tail. Empty on Apache Kafka and on brokers before 0.6, which record no losses.
-  package func partitionsWithReportedLoss(_ counts: PartitionCounts) throws -> [PartitionName] {
+  package func partitionsWithReportedLoss(among count: Int32) throws -> [PartitionName] {
     let request = DescribeLogDirsRequest(lossesOf: SocialTopic.userActions.nameInCluster)
     // Every broker has the whole list.
     let response: DescribeLogDirsResponse = try WorkerThread.wait { [self] in
@@ -21,7 +21,7 @@ extension BrokerLogs {
       throw BrokerError.refused(code: code, message: "the data loss of user-actions cannot be listed")
     }
     let losses: [DataLoss] = response.storage?.losses.lost ?? []
-    return (0..<counts[.userActions]).map { PartitionName(.userActions, $0) }.filter { name in
+    return (0..<count).map { PartitionName(.userActions, $0) }.filter { name in
       losses.contains { $0.topic.isEmpty || $0.partition == name.partition }
     }
   }

@@ -51,7 +51,8 @@ package struct ExportScan {
   }
 
   private func hasNoKnownLoss(_ log: EventLog) throws -> Bool {
-    guard log.isWhole, try !logs.partitionsWithReportedLoss(counts).contains(log.partition) else { return false }
+    guard log.isWhole else { return false }
+    if try logs.partitionsWithReportedLoss(among: counts[.userActions]).contains(log.partition) { return false }
     // The archive need not have the probe with a `SourceGap`.
     return try log.edition == nil || Journal(in: logs).sourceGaps.isEmpty
   }

@@ -23,6 +23,8 @@ final class GapGuard<Base: RecordSource>: RecordSource {
   private var expected: [Place: Int64] = [:]
   private var refusals: [Place: Refusal] = [:]
   private var knownIncomplete: Set<Place> = []
+  /// Copies of erased logs that start at offset 0. Their ranges start at 1, so that the writers see the gap.
+  private var renumbered: Set<Place> = []
 
   init(
     _ base: Base, topics: [SocialTopic], logs: any Logs, writer: any ResultWriter, accepts: @escaping LogGap.Consent
@@ -51,6 +53,10 @@ final class GapGuard<Base: RecordSource>: RecordSource {
     guard let index = expected.index(forKey: place) else { return nil }
     let first: Int64 = expected.values[index]
     expected.values[index] = max(first, record.offset &+ 1)
+    if EventLog.isRenumberedCut(at: record.offset, record.value), renumbered.insert(place).inserted {
+      expected[place] = nil
+      return readAgain(place)
+    }
     guard record.offset > first, let failure = failure(at: first..<record.offset, of: place, record.timestamp) else {
       return event
     }
@@ -113,7 +119,9 @@ final class GapGuard<Base: RecordSource>: RecordSource {
   func ranges(of places: [GroupMember.Partition], timeoutMilliseconds: Int32) throws(ClientError)
     -> [GroupMember.Partition: Range<Int64>]
   {
-    try base.ranges(of: places, timeoutMilliseconds: timeoutMilliseconds)
+    var ranges = try base.ranges(of: places, timeoutMilliseconds: timeoutMilliseconds)
+    for place in renumbered { ranges[place] = ranges[place]?.clamped(to: 1..<Int64.max) }
+    return ranges
   }
 
   func partitionCount(ofTopic topic: Int, timeoutMilliseconds: Int32) throws(ClientError) -> Int32 {

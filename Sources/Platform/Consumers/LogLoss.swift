@@ -69,7 +69,9 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
     let end = try await reader.offset(of: partition.partition, at: .latest) ?? 0
     // The results of the other topics expire, so their older records are not needed.
     let oldestNeeded = WallClock.milliseconds - partition.topic.retentionMilliseconds
-    let since = start > 0 ? try await histories.beginning(of: partition).edition?.completeSince : 0
+    let beginning: Histories.Beginning = try await histories.beginning(of: partition)
+    if beginning.awaitsHistory { return .cut(partition) }
+    let since: Int64? = start > 0 ? beginning.edition?.completeSince : 0
     if let since, since > (partition.topic == .userActions ? 0 : oldestNeeded) { return .archivedGap(partition) }
     if since == nil, partition.topic == .userActions || start >= end { return .cut(partition) }
     var next = start

@@ -79,6 +79,14 @@ public struct TopicCopy {
     for (number, log) in present.enumerated() where topic == .userActions {
       sources[number].checkedEnd = log.upperBound
     }
+    if topic == .userActions { gaps = try await partitionsWithReportedLoss() }
+  }
+
+  private func partitionsWithReportedLoss() async throws -> Set<String> {
+    let logs = BrokerLogs(servers: servers, clientID: "streamsocial-repartition")
+    let count = Int32(sources.count)
+    let names: [PartitionName] = try await WorkerThread.run { try logs.partitionsWithReportedLoss(among: count) }
+    return Set(names.map { "\(LogName.events($0))" })
   }
 
   private func readProgress(in prefix: String, expiredBefore: Int64?) async throws -> CopyProgress {
@@ -227,6 +235,7 @@ public struct TopicCopy {
     read += 1
     try progress.checkSource(record, in: number)
     gaps.formUnion(SourceGap.partitions(in: record))
+    if EventLog.isRenumberedCut(at: record.offset, record.value) { noteGap(in: number, below: 1) }
     guard let partition = Self.partition(of: record.value ?? [], from: number, in: topic, counts) else { return }
     lastEvents[number] = position
     guard progress.needsCopy(record, of: number, in: partition, isArchived: isArchived) else { return }

@@ -40,6 +40,7 @@ package struct Eraser: Sendable {
       outcome: .waiting(until: site.now), views: options.results.description, isStandby: site.isStandby)
     let wereClean = try areResultsClean(for: Journal(in: site))
     if !site.isStandby {
+      try refuseForeignArchives(counts, in: site)
       report.outcome = try advance(&pass, site)
       report.blankedRecords = pass.blanked
     }
@@ -75,11 +76,22 @@ package struct Eraser: Sendable {
 
   /// Each erasure archives the partitions with a new gap, so their editions know all gaps up to the last cut.
   private func partitionsWithGaps(_ counts: PartitionCounts, in logs: any Logs) throws -> [String] {
-    let reported: [PartitionName] = try BrokerLogs(servers: options.servers).partitionsWithReportedLoss(counts)
+    let brokers = BrokerLogs(servers: options.servers)
+    let reported: [PartitionName] = try brokers.partitionsWithReportedLoss(among: counts[.userActions])
     return try PartitionNumbers(counts).names
       .filter { $0.topic == .userActions }
       .filter { try reported.contains($0) || Edition.newest(of: $0, in: logs)?.completeSince ?? 0 > 0 }
       .map { "\(LogName.events($0))" }
+  }
+
+  private func refuseForeignArchives(_ counts: PartitionCounts, in logs: any Logs) throws {
+    for name in PartitionNumbers(counts).names where name.topic == .userActions {
+      guard try Edition.hasForeignCopies(of: name, in: logs) else { continue }
+      throw ErasureRefusal(
+        description: "\(LogName.history(name)) has events that do not match \(LogName.events(name)), and may be their "
+          + "only copy. Was the topic created again, or restored with new offsets? "
+          + "See docs/guides/refusals.md#the-platform")
+    }
   }
 
   /// Throws unless a standby has all that its journal covers. The journal follows even if other topics have stopped.

@@ -85,7 +85,8 @@ package struct EraserOptions: Sendable {
     case ErasureError.readerBehind(.results, _): ". Start the platform, and let it catch up"
     case ErasureError.readerBehind(.replicas, _), ErasureError.stillOnDisk:
       ". Erase again when `streamsocial status` shows all replicas in sync"
-    case ErasureError.historyMissing: ". If the archive is permanently lost, see docs/guides/refusals.md#the-platform"
+    case ErasureError.historyMissing, ErasureError.damagedEdition:
+      ". If the archive is permanently lost, see docs/guides/refusals.md#the-platform"
     case ErasureError.openTransaction: ". `streamsocial transactions list` shows it"
     case let error as KnownMirrors.Unreachable:
       ". If it requires authentication: --mirror-config FILE. If it is permanently gone: "

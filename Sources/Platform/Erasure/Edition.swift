@@ -103,6 +103,24 @@ package struct Edition: Sendable, Equatable {
     return nil
   }
 
+  /// Whether the history has copies of another log's records, as after the topic was deleted and created again.
+  /// An erasure would take them for abandoned copies, and delete them.
+  package static func hasForeignCopies(of partition: PartitionName, in logs: any Logs) throws -> Bool {
+    let history = LogName.history(partition)
+    let end: Int64 = try logs.offset(of: history, at: .end)
+    guard end > 0, try newest(of: partition, in: logs, end: end) == nil else { return false }
+    var next: Int64 = try logs.offset(of: history, at: .start)
+    while next < end, case let piece = try logs.read(history, from: next), piece.next > next {
+      next = piece.next
+      guard let copy = piece.records.lazy.compactMap(HistoryRecord.original).first else { continue }
+      let log = LogName.events(partition)
+      if try copy.offset < logs.offset(of: log, at: .start) { return false }
+      if try copy.offset >= logs.offset(of: log, at: .end) { return true }
+      return try logs.records(of: log, at: copy.offset..<copy.offset + 1).first?.timestamp != copy.timestamp
+    }
+    return false
+  }
+
   /// The members of its last mark.
   var members: [(String, JSON)] {
     [

@@ -11,8 +11,14 @@ extension ErasurePass {
 
   /// Deletes what the editions have replaced, except where their horizons are `erased` already.
   func remove(upTo plan: Journal.Plan, after erased: [PartitionName: Int64]) throws {
+    let newest: Editions = try newestEditions()
+    for (partition, cut) in plan.cuts.sorted(by: { $0.key < $1.key }) where plan.archived.contains(partition) {
+      guard newest.contains(where: { $0.partition == partition && $0.edition.cut.offset >= cut.offset }) else {
+        throw ErasureError.editionLost(partition)
+      }
+    }
     // The journal of a promoted standby may be ahead of its logs, so the log's start counts, too.
-    let editions = try newestEditions().filter {
+    let editions = try newest.filter {
       try $1.cut.horizon > erased[$0] ?? 0 || $1.cut.offset > site.offset(of: .events($0), at: .start)
     }
     // Another eraser's edition may have a later truncation point, and yet an earlier horizon.
@@ -47,7 +53,8 @@ extension ErasurePass {
 
   /// Throws unless every edition is as it was written. Returns what the records still have.
   private func readBack(_ editions: Editions) throws -> Survivors {
-    let survivors = try Survivors(counts: counts, now: site.now)
+    let gapEnds: [Int64] = editions.filter { $0.partition.topic == .userActions }.map(\.edition.completeSince)
+    let survivors = try Survivors(counts: counts, now: site.now, completeSince: gapEnds.max() ?? 0)
     for partition in editions.isEmpty ? [] : partitions {
       let edition = editions.first { $0.partition == partition }?.edition
       guard edition != nil || partition.topic == .userActions else { continue }

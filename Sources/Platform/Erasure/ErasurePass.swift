@@ -69,7 +69,7 @@ package struct ErasurePass {
       guard site.now >= plan.time + periods.beforeCopy || anew else {
         return .waiting(until: plan.time + periods.beforeCopy)
       }
-      let sourceGaps: Set<String> = try writeEditions(plan, journal)
+      let sourceGaps: Set<String> = try writeEditions(&plan, journal)
       plan.copiedAt = site.now
       try change(&journal) { journal in
         journal.plan = plan
@@ -160,8 +160,8 @@ package struct ErasurePass {
 
   // MARK: - Editions
 
-  /// Returns the partitions that a `SourceGap` names.
-  private mutating func writeEditions(_ plan: Journal.Plan, _ journal: Journal) throws -> Set<String> {
+  /// Records the editions in the plan. Returns the partitions that a `SourceGap` names.
+  private mutating func writeEditions(_ plan: inout Journal.Plan, _ journal: Journal) throws -> Set<String> {
     let cuts = plan.cuts.sorted { $0.key < $1.key }
     let deletions = try Deletions(counts: counts)
     var withDeletions: Set<PartitionName> = []
@@ -186,7 +186,10 @@ package struct ErasurePass {
     let blanking = Blanking(deletions, now: plan.time)
     for (partition, cut) in cuts {
       let log = try EventLog(forErasing: partition, in: site)
-      if log.hasEdition(upTo: cut) { continue }
+      if log.hasEdition(upTo: cut) {
+        plan.archived.insert(partition)
+        continue
+      }
       let isUnfinished =
         try log.edition?.cut.horizon ?? 0 > journal.erasedBelow[partition] ?? 0 || hasAbandonedCopies(log)
       guard try isUnfinished || withDeletions.contains(partition) || hasContent(log, below: cut, blanking) else {
@@ -194,6 +197,7 @@ package struct ErasurePass {
       }
       site.report("copying \(partition) to its archive topic")
       blanked += try EditionWriter.write(partition, upTo: cut, blanking, site)
+      plan.archived.insert(partition)
     }
     return sourceGaps
   }
@@ -226,6 +230,11 @@ package struct ErasurePass {
 }
 
 extension ErasureError {
-  /// A replica did not end its segment at the cut, or another erasure has passed the cut.
-  fileprivate var needsNewCuts: Bool { if case .stillOnDisk = self { true } else { self == .contested } }
+  /// A replica did not end its segment at the cut, an edition is gone, or another erasure has passed the cut.
+  fileprivate var needsNewCuts: Bool {
+    switch self {
+    case .stillOnDisk, .editionLost, .contested: true
+    default: false
+    }
+  }
 }

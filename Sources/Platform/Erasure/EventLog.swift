@@ -39,7 +39,12 @@ package struct EventLog {
   package var first: Int64 { edition?.first ?? (awaitsHistory ? 0 : start) }
 
   /// Whether it has every event that was ever written, as far as its beginning shows.
-  package var isWhole: Bool { edition.map { $0.completeSince == 0 } ?? (start == 0) }
+  package var isWhole: Bool { edition.map { $0.completeSince == 0 } ?? (start == 0 && !awaitsHistory) }
+
+  /// Whether the record shows that an erased log was copied with new offsets, which its history does not match.
+  package static func isRenumberedCut(at offset: Int64, _ value: [UInt8]?) -> Bool {
+    offset == 0 && Cutoff.isCut(value)
+  }
 
   private mutating func look() throws {
     let log = LogName.events(partition)
@@ -47,7 +52,11 @@ package struct EventLog {
     edition = nil
     cursor = nil
     awaitsHistory = false
-    guard start > 0 else { return }
+    guard start > 0 else {
+      guard partition.topic == .userActions, try logs.offset(of: log, at: .stable) > 0 else { return }
+      awaitsHistory = try logs.records(of: log, at: 0..<1).contains { Self.isRenumberedCut(at: $0.offset, $0.value) }
+      return
+    }
     let record: StoredRecord? = try logs.records(of: log, at: start..<start + 1).first
     let isCut: Bool = Cutoff.isCut(record?.value)
     // Compaction may have removed the cut's record.

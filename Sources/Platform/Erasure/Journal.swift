@@ -12,6 +12,8 @@ package struct Journal: Sendable, Equatable {
     package var cuts: [PartitionName: Cutoff]
     /// When its editions were complete.
     package var copiedAt: Int64?
+    /// The partitions that had an edition then. Empty if release 0.5 has written them.
+    package var archived: Set<PartitionName> = []
   }
 
   package var plan: Plan?
@@ -36,11 +38,18 @@ package struct Journal: Sendable, Equatable {
     sourceGaps = Set(json["source_gaps"]?.array?.compactMap(\.string) ?? [])
     erasedBelow = Self.partitions(json["erased_below"]) { $0.integer.map { Int64(max(0, $0)) } }
     guard let plan = json["plan"], let time = plan.number("time") else { return }
-    self.plan = Plan(time: time, cuts: Self.partitions(plan["cuts"], Cutoff.init), copiedAt: plan.number("copied_at"))
+    let archived: [String] = plan["archived"]?.array?.compactMap(\.string) ?? []
+    self.plan = Plan(
+      time: time, cuts: Self.partitions(plan["cuts"], Cutoff.init), copiedAt: plan.number("copied_at"),
+      archived: Set(archived.compactMap { PartitionName($0) }))
   }
 
   package var value: [UInt8] {
-    let plan = plan.map { ["time": $0.time.json, "copied_at": $0.copiedAt.json, "cuts": Self.json($0.cuts)] as JSON }
+    let plan: JSON? = plan.map { plan in
+      let archived: JSON = .array(plan.archived.sorted().map { JSON.string("\($0)") })
+      let cuts: JSON = Self.json(plan.cuts)
+      return ["time": plan.time.json, "copied_at": plan.copiedAt.json, "cuts": cuts, "archived": archived]
+    }
     var members: [(String, JSON)] = [
       ("erased_until", erasedUntil.json), ("erased_below", Self.json(erasedBelow)), ("overdue", isOverdue.json),
       ("plan", plan ?? .null),

@@ -108,6 +108,8 @@ package enum ErasureError: Error, Equatable, CustomStringConvertible {
   case openTransaction(LogName)
   case historyMissing(PartitionName)
   case damagedEdition(PartitionName)
+  /// The edition vanished before the log was deleted.
+  case editionLost(PartitionName)
   /// A reader has not read this partition far enough.
   case readerBehind(LogReader.Name, LogName)
   case stillOnDisk(LogName)
@@ -119,8 +121,10 @@ package enum ErasureError: Error, Equatable, CustomStringConvertible {
     case .openTransaction(let log): "an open transaction holds back \(log)"
     case .historyMissing(let name):
       "the old events of \(LogName.events(name)) were moved to \(LogName.history(name)), which does not have them. "
-        + "A mirror or a restore must include this topic"
+        + "A mirror or a restore must include this topic, and keep the offsets of both"
     case .damagedEdition(let name): "the newest edition in \(LogName.history(name)) differs from its checksum"
+    case .editionLost(let name):
+      "\(LogName.history(name)) has lost the copy that this erasure made, so the erasure must start again"
     case .readerBehind(let reader, let log): "\(reader) has not read \(log) far enough, and would lose records"
     case .stillOnDisk(let log): "a replica of \(log) still has erased records on its disk"
     }

@@ -9,11 +9,15 @@ struct Survivors {
   private let counts: PartitionCounts
   /// The results count no tags of older records.
   private let oldestTag: Int64
+  /// An older report that the log lacks was lost in a gap. A newer one has arrived since the log was read.
+  private let lostBefore: Int64
 
-  init(counts: PartitionCounts, now: Int64) throws {
+  /// `completeSince` is the time from which on `user-actions` has no gap.
+  init(counts: PartitionCounts, now: Int64, completeSince: Int64) throws {
     file = try Scratch(tables: ["tag(key PRIMARY KEY)", "report(id PRIMARY KEY, has_evidence)"])
     self.counts = counts
     oldestTag = now - ResultCleaning.tagMemory
+    lostBefore = max(completeSince, now - Evidence.lifeMilliseconds)
   }
 
   /// Takes the next record of a partition.
@@ -37,7 +41,9 @@ struct Survivors {
     }
     if flaw("the results keep erased evidence") { return cleaning }
     cleaning.hasLostEvidence = { report in
-      (try? file.row("SELECT has_evidence FROM report WHERE id = ?", report) { $0.integer(0) == 0 }) ?? false
+      let isOld: Bool = report.id.milliseconds < lostBefore
+      let query: StaticString = "SELECT has_evidence FROM report WHERE id = ?"
+      return (try? file.row(query, report) { $0.integer(0) == 0 } ?? isOld) ?? false
     }
     return cleaning
   }
