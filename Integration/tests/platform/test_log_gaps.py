@@ -2,6 +2,7 @@
 
 import contextlib
 import json
+import os
 import shutil
 import signal
 import socket
@@ -67,6 +68,10 @@ class Site:
             self.views.with_name("backup").rename(self.views)
         self.machine.up()
 
+    def start(self):
+        place = confluent_kafka.TopicPartition("user-actions", 0)
+        return self.admin.list_offsets({place: OffsetSpec.earliest()})[place].result(30).offset
+
     def end(self):
         place = confluent_kafka.TopicPartition("user-actions", 0)
         return self.admin.list_offsets({place: OffsetSpec.latest()})[place].result(30).offset
@@ -75,10 +80,21 @@ class Site:
         for answer in self.admin.delete_records([confluent_kafka.TopicPartition("user-actions", 0, before)]).values():
             answer.result(30)
 
-    def delete_archive(self):
-        archive = confluent_kafka.TopicPartition("user-actions-history", 0, confluent_kafka.OFFSET_END)
+    def delete_archive(self, before=confluent_kafka.OFFSET_END):
+        archive = confluent_kafka.TopicPartition("user-actions-history", 0, before)
         for answer in self.admin.delete_records([archive]).values():
             answer.result(30)
+
+    def archive(self):
+        return self.machine.ok("consume", "user-actions-history", "-e", "-b", self.broker.bootstrap)
+
+    def delete_topic(self):
+        deletions = self.admin.delete_topics(["user-actions"])
+        deletions["user-actions"].result(30)
+
+    def recreate_topic(self):
+        self.delete_topic()
+        self.broker.create_topic("user-actions", 1, 1, [("retention.ms", "-1")])
 
     def wait_for_consumers(self, end):
         def is_read():
@@ -111,6 +127,11 @@ class Site:
 
     def erase(self, *words):
         return self.machine.ok("erase", "--now", "--timeout", 60, "-b", self.broker.bootstrap, *words)
+
+    def erasure_refusal(self):
+        answer = self.machine.command("erase", "--now", "--timeout", 60, "-b", self.broker.bootstrap)
+        assert answer.code == 1
+        return answer.error
 
     def log(self):
         return (self.views / "timeline.log").read_text()
@@ -396,7 +417,7 @@ def test_erasure_keeps_the_archive_after_compaction_has_removed_the_cut(site):
     site.erase()
     site.compact("cut")
     assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == ["user-actions-0"]
-    assert "rain" in site.machine.ok("consume", "user-actions-history", "-e", "-b", site.broker.bootstrap)
+    assert "rain" in site.archive()
 
 
 @pytest.mark.parametrize("is_gap_archived", [False, True])
@@ -457,7 +478,9 @@ def test_erasure_and_exports_report_a_deletion_that_replaced_disks_have_lost(sta
         site.machine.up()
         assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == ["user-actions-0"]
         assert not is_export_complete(site.machine, 4)
-        site.machine.ok("repartition", "--partitions", 2, "--to-prefix", "v2.", "--once", "-b", cluster.bootstrap)
+        words = ["repartition", "--partitions", 2, "--to-prefix", "v2.", "--once", "-b", cluster.bootstrap]
+        copied = site.machine.command(*words)
+        assert copied.code == 0 and "the copy lacks events that user-actions-0 has lost" in copied.error
         assert "source_gap" in site.machine.ok("consume", "v2.user-actions", "-e", "-b", cluster.bootstrap)
     finally:
         site.machine.down()
@@ -471,16 +494,51 @@ def test_erasure_continues_after_the_loss_of_its_archive_is_accepted(site):
     site.machine.down()
     site.machine.up()
     status = ["status", "-b", site.broker.bootstrap]
-    until(lambda: "the oldest deletion that is not erased" in site.machine.command(*status).text, 60, "status warns")
-    refusal = site.machine.command("erase", "--now", "-b", site.broker.bootstrap)
-    assert refusal.code == 1 and "refusals.md" in refusal.error
+    until(lambda: "Erasure and exports fail" in site.machine.command(*status).text, 60, "status warns")
+    assert "does not have them" in json.loads(site.machine.command(*status, "-o", "json").text)["erasure"]["trouble"]
+    assert "refusals.md" in site.erasure_refusal()
 
-    place = confluent_kafka.TopicPartition("user-actions", 0)
-    site.delete_records(site.admin.list_offsets({place: OffsetSpec.earliest()})[place].result(30).offset + 1)
+    site.delete_records(site.start() + 1)
     assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == ["user-actions-0"]
     assert not places(["medlarway"], site.broker.directory)
     assert site.texts() == ["rain"]
     assert "the archive of user-actions-0 has a gap" in site.machine.command("rebuild", "timeline", *status[1:]).error
+
+
+def test_erasure_keeps_the_rest_of_a_truncated_archive(site):
+    site.delete_a_post()
+    site.erase()
+    site.delete_archive(before=1)
+    assert "does not have them" in site.erasure_refusal()
+    site.delete_records(site.start() + 1)
+    assert "do not match" in site.erasure_refusal()
+    assert "rain" in site.archive()
+    site.delete_archive()
+    assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == ["user-actions-0"]
+
+
+def test_erasure_continues_after_a_corrupt_archive_is_deleted(site):
+    # The archive needs several batches, so that its last one stays intact.
+    for _ in range(100):
+        site.gateway.post({**post(2, "rain"), "html": os.urandom(25_000).hex()})
+    site.delete_a_post()
+    site.erase()
+    site.machine.down()
+    site.broker.tolerates_loss = True
+    site.broker.down()
+    segment = max(site.broker.log_directory(1).glob("user-actions-history-0/*.log"), key=os.path.getsize)
+    content = bytearray(segment.read_bytes())
+    content[len(content) // 3] ^= 255
+    segment.write_bytes(content)
+    site.broker.up(waits=False)
+    site.machine.up()
+    site.apply({"type": "delete", "user_id": 4, "post_id": site.apply(post(4, "medlarway"))["post_id"]})
+    until(lambda: "differs from its checksum" in site.erasure_refusal(), 60, "the corruption is found")
+
+    site.delete_archive()
+    site.delete_records(site.start() + 1)
+    assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == ["user-actions-0"]
+    assert not places(["medlarway"], site.broker.directory)
 
 
 def test_a_scheduled_erasure_notices_that_its_copy_was_deleted(site):
@@ -538,29 +596,47 @@ def test_an_erased_log_with_new_offsets_does_not_pass_for_a_whole_one(site, star
         copy.accept_gap()
         until(lambda: copy.texts() == ["sun"], 60, "the views have the rest of the log")
         assert not is_export_complete(copy.machine, 2)
-        assert "refusals.md" in copy.machine.command("erase", "--now", "-b", other.bootstrap).error
-        assert "rain" in copy.machine.ok("consume", "user-actions-history", "-e", "-b", other.bootstrap)
+        assert "refusals.md" in copy.erasure_refusal()
         words = ["repartition", "--partitions", 2, "--to-prefix", "v2.", "--once", "-b", other.bootstrap]
         assert "--partial-log" in copy.machine.command(*words).error
         copy.machine.ok(*words, "--partial-log")
         assert "source_gap" in copy.machine.ok("consume", "v2.user-actions", "-e", "-b", other.bootstrap)
+        copy.delete_records(1)
+        assert "refusals.md" in copy.erasure_refusal()
+        assert "rain" in copy.archive()
     finally:
         copy.machine.down()
 
 
-def test_erasure_keeps_the_archive_of_a_topic_that_was_created_again(site):
+def test_a_running_consumer_reads_the_topic_that_replaces_a_renumbered_one(site, tmp_path):
     site.delete_a_post()
     site.erase()
     site.machine.down()
-    deletions = site.admin.delete_topics(["user-actions"])
-    deletions["user-actions"].result(30)
-    site.broker.create_topic("user-actions", 1, 1, [("retention.ms", "-1")])
+    site.machine.ok("topics", "save", "user-actions", tmp_path / "saved", "-b", site.broker.bootstrap)
+    site.delete_topic()
+    site.machine.ok("topics", "restore", "user-actions", tmp_path / "saved", "-b", site.broker.bootstrap)
+    shutil.rmtree(site.views)
+    site.machine.up()
+    until(site.refusals, 60, "the consumer refuses the gap")
+    site.recreate_topic()
+    until(lambda: site.texts() == [], 90, "the consumer reads the new topic")
+
+
+@pytest.mark.parametrize("is_truncated", [False, True])
+def test_erasure_keeps_the_archive_of_a_topic_that_was_created_again(site, is_truncated):
+    site.delete_a_post()
+    site.erase()
+    site.machine.down()
+    site.recreate_topic()
     shutil.rmtree(site.views)
     site.machine.up()
     site.delete_a_post()
     site.wait_for_consumers(site.end())
-    assert "do not match" in site.machine.command("erase", "--now", "-b", site.broker.bootstrap).error
-    assert "rain" in site.machine.ok("consume", "user-actions-history", "-e", "-b", site.broker.bootstrap)
+    if is_truncated:
+        site.delete_records(1)
+    assert not is_export_complete(site.machine, 2)
+    assert "do not match" in site.erasure_refusal()
+    assert "rain" in site.archive()
     site.delete_archive()
     site.erase()
     assert not places(["quincelane"], site.broker.directory)

@@ -1,5 +1,6 @@
 import Database
 import Erasure
+import JSON
 import KafkaClient
 import Libc
 import Primitives
@@ -20,6 +21,13 @@ package final class DeletionWatch: Sendable {
     package var oldest: Int64?
     /// Whether an erasure was ever begun on this platform.
     package var isInUse: Bool
+    /// Why the search cannot go on. `oldest` is then only the earliest possible time.
+    package var trouble: String?
+
+    package var json: JSON {
+      let members: [(String, JSON)] = [("oldest_deletion", oldest.json), ("in_use", isInUse.json)]
+      return .object(members + (trouble.map { [("trouble", $0.json)] } ?? []))
+    }
   }
 
   private let latest = Mutex<Finding?>(nil)
@@ -50,7 +58,7 @@ package final class DeletionWatch: Sendable {
         if case BrokerError.refused(code: .topicAuthorizationFailed, _) = error { latest.withLock { $0 = nil } }
         if case ErasureError.historyMissing = error, let last = search.journal.erasedUntil {
           // The archive may have had a deletion from right after the last erasure.
-          latest.withLock { $0 = Finding(oldest: last, isInUse: true) }
+          latest.withLock { $0 = Finding(oldest: last, isInUse: true, trouble: "\(error)") }
         }
         search.reader = nil
         try? await Task.sleep(for: .seconds(2))

@@ -1,4 +1,5 @@
 import Erasure
+import KafkaClient
 import Sinks
 import Social
 
@@ -54,7 +55,13 @@ package struct ExportScan {
     guard log.isWhole else { return false }
     if try logs.partitionsWithReportedLoss(among: counts[.userActions]).contains(log.partition) { return false }
     // The archive need not have the probe with a `SourceGap`.
-    return try log.edition == nil || Journal(in: logs).sourceGaps.isEmpty
+    if log.edition != nil { return try Journal(in: logs).sourceGaps.isEmpty }
+    do {
+      return try !logs.hasOrphanedArchive(for: log.partition)
+    } catch BrokerError.refused(code: .topicAuthorizationFailed, _) {
+      // A platform that has never erased needs no ACL on the archive.
+      return true
+    }
   }
 
   /// The next step returns a failure for this user.

@@ -120,6 +120,8 @@ final class GapGuard<Base: RecordSource>: RecordSource {
     -> [GroupMember.Partition: Range<Int64>]
   {
     var ranges = try base.ranges(of: places, timeoutMilliseconds: timeoutMilliseconds)
+    // The topic may have been replaced since.
+    renumbered = renumbered.filter { (try? EventLog(name(of: $0), in: logs))?.awaitsHistory ?? true }
     for place in renumbered { ranges[place] = ranges[place]?.clamped(to: 1..<Int64.max) }
     return ranges
   }

@@ -46,7 +46,7 @@ public struct TopicCopy {
   /// The last event that this run has read in each source partition.
   private var lastEvents: [Int: CopyProgress.Position] = [:]
   /// The partitions that have lost events: those of the source, and of the topics that it was copied from.
-  private var gaps: Set<String> = []
+  package private(set) var gaps: Set<String> = []
 
   /// The records that this run has copied, and all that it has read.
   public private(set) var (written, read) = (0, 0)

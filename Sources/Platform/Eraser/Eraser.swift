@@ -40,7 +40,7 @@ package struct Eraser: Sendable {
       outcome: .waiting(until: site.now), views: options.results.description, isStandby: site.isStandby)
     let wereClean = try areResultsClean(for: Journal(in: site))
     if !site.isStandby {
-      try refuseForeignArchives(counts, in: site)
+      try refuseOrphanedArchives(counts, in: site)
       report.outcome = try advance(&pass, site)
       report.blankedRecords = pass.blanked
     }
@@ -84,12 +84,14 @@ package struct Eraser: Sendable {
       .map { "\(LogName.events($0))" }
   }
 
-  private func refuseForeignArchives(_ counts: PartitionCounts, in logs: any Logs) throws {
+  private func refuseOrphanedArchives(_ counts: PartitionCounts, in logs: any Logs) throws {
     for name in PartitionNumbers(counts).names where name.topic == .userActions {
-      guard try Edition.hasForeignCopies(of: name, in: logs) else { continue }
+      guard try logs.hasOrphanedArchive(for: name) else { continue }
+      // A new mirror may not have all of the archive yet.
+      if try EventLog(name, in: logs).awaitsHistory { throw ErasureError.historyMissing(name) }
       throw ErasureRefusal(
         description: "\(LogName.history(name)) has events that do not match \(LogName.events(name)), and may be their "
-          + "only copy. Was the topic created again, or restored with new offsets? "
+          + "only copy. Was a topic truncated, created again, or restored with new offsets? "
           + "See docs/guides/refusals.md#the-platform")
     }
   }

@@ -357,7 +357,7 @@ final class GatewayService: @unchecked Sendable {
     json.member("standby", probe.core.isStandby)
     probe.report(to: &json)
     if let webhookReport { json.member("webhook", webhookReport.json(now: WallClock.milliseconds)) }
-    json.member("erasure", deletions.finding.map { ["oldest_deletion": $0.oldest.json, "in_use": $0.isInUse.json] as JSON })
+    json.member("erasure", deletions.finding?.json)
     json.close("}")
     responder.respond(.json(json.bytes, status: writeTrouble == nil ? 200 : 503))
   }

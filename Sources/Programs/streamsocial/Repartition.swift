@@ -83,6 +83,7 @@ enum Repartition {
     var (line, printedAt) = (ProgressLine(), ContinuousClock.now)
     defer { line.clear() }
     var isAnnounced = false
+    var namedGaps: Set<String> = []
     func show(_ text: String) {
       line.show(text)
       guard !Terminal.errorIsTerminal, .now - printedAt >= .seconds(5) else { return }
@@ -96,6 +97,10 @@ enum Repartition {
         try await copies[index].copyToTheEnd { copy in
           show("\(topic.name): \(Text.grouped(copy.written)) events copied, \(Text.grouped(copy.remaining)) to read")
         }
+      }
+      for gap in copies.flatMap(\.gaps).sorted() where namedGaps.insert(gap).inserted {
+        line.clear()
+        Terminal.printError("warning: the copy lacks events that \(gap) has lost, possibly blocks and deletions")
       }
       let read = copies.reduce(0) { $0 + $1.read }
       let isHeldBack = copies.contains(where: \.isHeldBack)

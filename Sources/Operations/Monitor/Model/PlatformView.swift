@@ -34,9 +34,12 @@ public struct PlatformView: Codable, Sendable, Equatable {
     public var oldestDeletion: Int64?
     /// Whether an erasure was ever begun.
     public var isInUse: Bool
+    /// Why the archive cannot be read. `oldestDeletion` is then only the earliest possible time.
+    public var trouble: String?
 
     /// For `status`. Nil if there is nothing to say.
     public func text(at now: Int64, isStandby: Bool, command: String) -> String? {
+      if let trouble { return "Erasure and exports fail: \(trouble). See docs/guides/refusals.md#the-platform" }
       guard let oldestDeletion else {
         return isInUse
           ? "Erasure: every deletion in the log is erased from this platform's topics and current views." : nil

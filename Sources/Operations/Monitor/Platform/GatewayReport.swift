@@ -52,6 +52,7 @@ struct GatewayReport: Sendable, Equatable {
     if let isInUse = json["erasure"]?["in_use"]?.bool {
       erasure = .init(
         oldestDeletion: json["erasure"]?["oldest_deletion"]?.integer.map { Int64(max(0, $0)) }, isInUse: isInUse)
+      if let trouble = json["erasure"]?["trouble"] { erasure?.trouble = Self.text(trouble) }
     }
     if let sender = json["webhook"], let behind = sender["behind_ms"]?.integer {
       let reason = sender["trouble"]?.string == nil ? nil : Self.text(sender["trouble"])

@@ -124,7 +124,7 @@ enum Status {
       status.members(dashboardURL: running.flatMap { ClusterDirectory($0).dashboardURL }) + [
         ("platform", platform?.json ?? .null), ("produce_p99_ms", .null), ("sees_all_topics", seesAll.json),
         ("gateways", .array((look.model.platform?.gateways ?? []).map(json))),
-        ("erasure", look.model.platform?.erasure.map { ["oldest_deletion": $0.oldestDeletion.json, "in_use": $0.isInUse.json] } ?? .null),
+        ("erasure", look.model.platform?.erasure.map(json) ?? .null),
         ("eraser_trouble", eraserTrouble.json),
         ("webhook", json(webhook: look.model.platform?.webhook)),
         ("alerts", .array(look.alerts.firing.map(json))),
@@ -136,6 +136,11 @@ enum Status {
       "url": gateway.url.json, "state": .string(gateway.state.rawValue),
       "trouble": gateway.trouble.json,
     ]
+  }
+
+  private static func json(_ erasure: PlatformView.Erasure) -> JSON {
+    let members: [(String, JSON)] = [("oldest_deletion", erasure.oldestDeletion.json), ("in_use", erasure.isInUse.json)]
+    return .object(members + (erasure.trouble.map { [("trouble", $0.json)] } ?? []))
   }
 
   private static func json(webhook: PlatformView.Webhook?) -> JSON {
