@@ -85,6 +85,9 @@ class Site:
         for answer in self.admin.delete_records([archive]).values():
             answer.result(30)
 
+    def groups(self):
+        return self.admin.list_consumer_groups().result(30).valid
+
     def archive(self):
         return self.machine.ok("consume", "user-actions-history", "-e", "-b", self.broker.bootstrap)
 
@@ -637,9 +640,51 @@ def test_erasure_keeps_the_archive_of_a_topic_that_was_created_again(site, is_tr
     assert not is_export_complete(site.machine, 2)
     assert "do not match" in site.erasure_refusal()
     assert "rain" in site.archive()
+    words = ["repartition", "--partitions", 2, "--to-prefix", "v2.", "--once", "-b", site.broker.bootstrap]
+    assert "--partial-log" in site.machine.command(*words).error
+    assert "the copy lacks events" in site.machine.command(*words, "--partial-log").error
     site.delete_archive()
+    site.machine.ok("topics", "delete", "v2.user-actions", "-b", site.broker.bootstrap)
     site.erase()
     assert not places(["quincelane"], site.broker.directory)
+
+
+@pytest.mark.parametrize("is_truncated", [False, True])
+def test_a_restored_topic_keeps_its_gap(site, is_truncated, tmp_path):
+    site.block()
+    if is_truncated:
+        site.truncate()
+    site.apply(post(2, "sun"))
+    site.machine.down()
+    site.machine.ok("topics", "save", "user-actions", tmp_path / "saved", "-b", site.broker.bootstrap)
+    site.delete_topic()
+    site.machine.ok("topics", "restore", "user-actions", tmp_path / "saved", "-b", site.broker.bootstrap)
+    site.machine.up()
+    if is_truncated:
+        until(lambda: "To discard these permanently" in site.log(), 60, "the consumer keeps its views")
+        assert site.texts() in (None, [])
+        assert "--partial-log" in site.machine.command("rebuild", "timeline", "-b", site.broker.bootstrap).error
+    else:
+        assert is_export_complete(site.machine, 2)
+        assert site.texts() == []
+
+
+def test_erasure_and_exports_report_events_that_added_partitions_have_misplaced(site):
+    users = range(2, 6)
+    for user in users:
+        site.apply({"type": "delete", "user_id": user, "post_id": site.apply(post(user, "medlarway"))["post_id"]})
+    site.machine.down()
+    # A static member that returns within its session gets its old partitions.
+    until(lambda: all(group.state.name == "EMPTY" for group in site.groups()), 60, "the sessions have ended")
+    site.machine.ok("topics", "add-partitions", "user-actions", "--num", 1, "-b", site.broker.bootstrap)
+    shutil.rmtree(site.views)
+    site.machine.up()
+    stayed = [site.gateway.post(post(user, "sun"))["at"].startswith("user-actions-0") for user in users]
+    assert set(stayed) == {False, True}
+    site.machine.verify()
+    assert [is_export_complete(site.machine, user) for user in users] == stayed
+    assert json.loads(site.erase("-o", "json"))["partitions_with_misplaced_events"] == ["user-actions-1"]
+    assert "is erased, except in the log and the views" in site.erase()
 
 
 def test_a_forged_gap_header_cannot_control_the_terminal(site):

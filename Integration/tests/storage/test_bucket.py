@@ -412,6 +412,28 @@ def test_the_platforms_erasure_reaches_the_bucket(buckets, start_cluster, tmp_pa
     machine.verify()
 
 
+def test_erasure_refuses_or_warns_if_the_backup_does_not_get_the_archive(buckets, start_cluster):
+    cluster = start_cluster(brokers=1, platform=True, properties=next(buckets).properties() + QUICK)
+    machine = Machine(cluster.directory, cluster.ports.gateway, cluster.bootstrap, "")
+
+    def erase():
+        post = machine.gateway.post({"type": "post", "user_id": 1, "text": "quincelane"})["post_id"]
+        machine.gateway.post({"type": "delete", "user_id": 1, "post_id": post})
+        machine.verify()
+        return machine.command("erase", "--now", "-b", cluster.bootstrap)
+
+    first = erase()
+    assert first.code == 0 and "warning" not in first.error
+    cli(cluster, "topics", "alter", "user-actions-history", "-c", "remote.log.copy.disable=true")
+    refusal = erase()
+    assert refusal.code == 1 and "the backup would lose the old events" in refusal.error
+    cli(cluster, "topics", "alter", "user-actions-history", "-c", "remote.log.copy.disable=false")
+    cluster.down()
+    cluster.properties.append("streamsocial.backup.interval.ms=-1")
+    cluster.up()
+    assert "the S3 backup is disabled" in erase().error
+
+
 def test_the_demo_checks_what_the_restore_says(buckets, scratch, port):
     bucket = next(buckets)
     words = ["--bucket", bucket.url, "--bucket-keys", bucket.keys, "--duration", 12, "--rate", 300, "--port", port]

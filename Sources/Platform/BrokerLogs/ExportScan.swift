@@ -1,5 +1,4 @@
 import Erasure
-import KafkaClient
 import Sinks
 import Social
 
@@ -56,12 +55,7 @@ package struct ExportScan {
     if try logs.partitionsWithReportedLoss(among: counts[.userActions]).contains(log.partition) { return false }
     // The archive need not have the probe with a `SourceGap`.
     if log.edition != nil { return try Journal(in: logs).sourceGaps.isEmpty }
-    do {
-      return try !logs.hasOrphanedArchive(for: log.partition)
-    } catch BrokerError.refused(code: .topicAuthorizationFailed, _) {
-      // A platform that has never erased needs no ACL on the archive.
-      return true
-    }
+    return try !logs.hasOrphanedArchive(for: log.partition)
   }
 
   /// The next step returns a failure for this user.

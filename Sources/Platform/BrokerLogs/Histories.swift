@@ -28,6 +28,10 @@ package final class Histories: @unchecked Sendable {
     }
   }
 
+  package func hasOrphanedArchive(for partition: PartitionName) async throws -> Bool {
+    try await WorkerThread.run { [self] in try logs.hasOrphanedArchive(for: partition) }
+  }
+
   package func read(_ partition: PartitionName, from offset: Int64) async throws -> LogPiece {
     try await WorkerThread.run { [self] in
       var log = try open[partition] ?? EventLog(partition, in: logs)

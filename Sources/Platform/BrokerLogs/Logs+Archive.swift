@@ -1,11 +1,17 @@
 import Erasure
+import KafkaClient
 import Sinks
 
 extension Logs {
   /// Whether the archive has events that belong to no edition of this log, and that the log does not have.
   /// Readers do not see them, and an erasure would delete them as the remains of an interrupted copy.
   package func hasOrphanedArchive(for partition: PartitionName) throws -> Bool {
-    if try Edition.hasForeignCopies(of: partition, in: self) { return true }
+    do {
+      if try Edition.hasForeignCopies(of: partition, in: self) { return true }
+    } catch BrokerError.refused(code: .topicAuthorizationFailed, _) {
+      // A platform that has never erased needs no ACL on the archive.
+      return false
+    }
     // That comparison accepts a copy whose original the log has lost.
     let start: Int64 = try offset(of: .events(partition), at: .start)
     guard start > 0, try Edition.newest(of: partition, in: self) == nil else { return false }

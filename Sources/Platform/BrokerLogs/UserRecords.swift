@@ -11,7 +11,7 @@ package struct UserRecords: Sendable {
 
   let user: UserID
   /// The partition with the user's actions.
-  let own: PartitionName
+  package let own: PartitionName
   private let counts: PartitionCounts
   private var records: [PartitionName: [StoredRecord]] = [:]
   private(set) var bytes = 0

@@ -12,12 +12,15 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
   case compacted(PartitionName)
   /// Records were already missing when erasure archived the partition.
   case archivedGap(PartitionName)
+  /// The archive has events that the log does not lead to, as after the topic was created again.
+  case orphanedArchive(PartitionName)
   /// Nothing is missing yet, but the brokers may remove records at any moment.
   case compacting(SocialTopic)
 
   package var topic: SocialTopic {
     switch self {
-    case .cut(let partition), .compacted(let partition), .archivedGap(let partition): partition.topic
+    case .cut(let partition), .compacted(let partition), .archivedGap(let partition), .orphanedArchive(let partition):
+      partition.topic
     case .compacting(let topic): topic
     }
   }
@@ -28,6 +31,7 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
     case .compacted(let partition):
       "corruption or compaction has removed records from \(TopicPrefix.ofThisProcess)\(partition)"
     case .archivedGap(let partition): "the archive of \(TopicPrefix.ofThisProcess)\(partition) has a gap"
+    case .orphanedArchive(let partition): "\(TopicPrefix.ofThisProcess)\(partition) does not match its archive"
     case .compacting(let topic): "\(topic.nameInCluster) has cleanup.policy=compact, which removes events"
     }
   }
@@ -74,6 +78,9 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
     let since: Int64? = start > 0 ? beginning.edition?.completeSince : 0
     if let since, since > (partition.topic == .userActions ? 0 : oldestNeeded) { return .archivedGap(partition) }
     if since == nil, partition.topic == .userActions || start >= end { return .cut(partition) }
+    if partition.topic == .userActions, start == 0, try await histories.hasOrphanedArchive(for: partition) {
+      return .orphanedArchive(partition)
+    }
     var next = start
     while next < end {
       let headers = try headers(in: await reader.read(partition.partition, from: next, maxBytes: 4 << 20).batches)

@@ -79,7 +79,11 @@ public struct TopicCopy {
     for (number, log) in present.enumerated() where topic == .userActions {
       sources[number].checkedEnd = log.upperBound
     }
-    if topic == .userActions { gaps = try await partitionsWithReportedLoss() }
+    guard topic == .userActions else { return }
+    gaps = try await partitionsWithReportedLoss()
+    for number in sources.indices where try await histories.hasOrphanedArchive(for: name(number)) {
+      gaps.insert("\(original.name)-\(number)")
+    }
   }
 
   private func partitionsWithReportedLoss() async throws -> Set<String> {

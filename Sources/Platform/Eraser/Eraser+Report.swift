@@ -26,6 +26,15 @@ extension Eraser {
     /// The partitions of `user-actions` that have lost events, here or in the source of a `repartition`. Deletions among
     /// those events cannot be carried out.
     package var partitionsWithGaps: [String] = []
+    /// Those whose events are in other partitions. Deletions among these events cannot be carried out either.
+    package var partitionsWithMisplacedEvents: [String] = []
+
+    /// Nothing shows whether a bucket still has a backup from before it was disabled.
+    package var backupWarning: String? {
+      guard !isStandby, buckets.contains(where: { $0.backupLag < 0 }) else { return nil }
+      return "the S3 backup is disabled, so it has no archive. A backup from before that has now lost the old events. "
+        + "If you rely on it, enable streamsocial.backup.interval.ms again"
+    }
 
     /// The addresses of the buckets in which the erased records stay as old versions.
     package var bucketsWithVersions: [String] {
@@ -74,6 +83,12 @@ extension Eraser {
           "in the log, if the deletion was among the events that \(partitionsWithGaps.joined(separator: ", ")) lost "
             + "to retention, compaction, DeleteRecords or a failure. "
             + "Send such a deletion again, and repeat the erasure")
+      }
+      if !partitionsWithMisplacedEvents.isEmpty {
+        places.append(
+          "in the log and the views, if the deletion was among the quarantined events that belong to "
+            + "\(partitionsWithMisplacedEvents.joined(separator: ", ")). "
+            + "`streamsocial repartition` moves them to the right partitions")
       }
       places += otherPlatforms.exceptions
       return places.isEmpty ? "" : ", except " + places.joined(separator: ". It also remains ")

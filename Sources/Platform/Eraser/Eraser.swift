@@ -33,7 +33,7 @@ package struct Eraser: Sendable {
     let counts = try WorkerThread.wait { try await PlatformTopics.counts(on: servers, creating: false) }
     let cluster = try host.connect()
     try checkPlatform(in: cluster, counts)
-    let site = try ClusterSite(cluster, on: host, counts: counts, options.forSite)
+    let site: ClusterSite = try site(of: cluster, counts, on: host)
     try site.checkDeadLetters()
     var pass = ErasurePass(site, counts: counts, periods: options.periods)
     var report = Report(
@@ -41,6 +41,7 @@ package struct Eraser: Sendable {
     let wereClean = try areResultsClean(for: Journal(in: site))
     if !site.isStandby {
       try refuseOrphanedArchives(counts, in: site)
+      try requireBackupOfArchive(in: cluster)
       report.outcome = try advance(&pass, site)
       report.blankedRecords = pass.blanked
     }
@@ -67,11 +68,46 @@ package struct Eraser: Sendable {
       report.formerResults = try folders.filter { try !$0.generations().isEmpty }.map(\.path)
     }
     report.partitionsWithGaps = try partitionsWithGaps(counts, in: site) + journal.sourceGaps.sorted()
-    // A standby has copies of its source's groups.
-    if !site.isStandby { report.otherPlatforms = try OtherPlatforms(beside: options, in: cluster) }
+    report.partitionsWithMisplacedEvents = try SocialReader(options.results)
+      .partitionsWithMisplacedEvents(among: counts[.userActions]).map { "\(LogName.events($0))" }
+    report.otherPlatforms = try OtherPlatforms(beside: options, in: cluster, isStandby: site.isStandby)
+    for mirror in former.map(\.servers) where mirror != servers {
+      try report.otherPlatforms.add(mirror: host.mirror(at: mirror), at: mirror)
+    }
     // An erasure may take hours.
     try site.checkDeadLetters()
     return report
+  }
+
+  private func site(of cluster: ErasedCluster, _ counts: PartitionCounts, on host: LocalEraserHost) throws
+    -> ClusterSite
+  {
+    var settings: ClusterSite.Options = options.forSite
+    let site = try ClusterSite(cluster, on: host, counts: counts, settings)
+    let direct: [String] = try site.formerBuckets().map(\.servers).filter { $0 != options.servers }
+    let indirect: [String] = try IndirectMirrors(host: host).behind(direct, of: cluster)
+    guard !indirect.isEmpty else { return site }
+    settings.mirrors += indirect
+    return try ClusterSite(cluster, on: host, counts: counts, settings)
+  }
+
+  /// The events leave the backup, so their copies must enter it.
+  private func requireBackupOfArchive(in cluster: ErasedCluster) throws {
+    let events: String = SocialTopic.userActions.nameInCluster
+    let archive: String = LogName.history(PartitionName(.userActions, 0)).topic
+    let isAtRisk: Bool = try cluster.ask(about: .topics([archive])) { access in
+      func isExcluded(_ topic: String) throws -> Bool {
+        try access.catalog.settings(of: .topic(topic))["remote.log.copy.disable"]?.lowercased() == "true"
+      }
+      guard access.metadata.topics[archive] != nil, try isExcluded(archive), try !isExcluded(events) else {
+        return false
+      }
+      return access.reports.buckets()?.isEmpty != true
+    }
+    guard isAtRisk else { return }
+    throw ErasureRefusal(
+      description: "the backup would lose the old events of \(events), because \(archive) has "
+        + "remote.log.copy.disable=true. Set it to false first")
   }
 
   /// Each erasure archives the partitions with a new gap, so their editions know all gaps up to the last cut.
@@ -170,6 +206,7 @@ package struct Eraser: Sendable {
         case .erased(let until):
           let time: String = EraserOptions.text(time: until)
           tell("everything that was deleted before \(time) is erased\(report.exception). \(report.scope)")
+          if let warning = report.backupWarning { say("warning: \(warning)") }
         case .waiting(let until):
           if !report.isStandby { tell("the next step is due at \(EraserOptions.text(time: until))") }
         }

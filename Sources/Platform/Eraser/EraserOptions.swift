@@ -91,6 +91,9 @@ package struct EraserOptions: Sendable {
     case let error as KnownMirrors.Unreachable:
       ". If it requires authentication: --mirror-config FILE. If it is permanently gone: "
         + "streamsocial erase --forget-mirror \(Shell.word(error.servers)) -b \(Shell.word(servers))"
+    case let error as IndirectMirrors.Unreachable:
+      ". If it is permanently gone: "
+        + "streamsocial erase --forget-mirror \(Shell.word(error.servers)) -b \(Shell.word(error.parent))"
     default: ""
     }
   }

@@ -9,7 +9,10 @@ package struct OtherPlatforms: Sendable {
   /// Present and former consumer groups on the same topics. Ignored groups count, because their views keep the text.
   package private(set) var groups: [String] = []
   /// The event topics with another prefix, which `repartition` may have copied from or to.
-  package private(set) var topics: [String] = []
+  package var topics: [String] { Set(localTopics + mirrorTopics.flatMap(\.topics)).sorted() }
+  private var localTopics: [String] = []
+  /// Those that only a mirror has. It keeps a topic that its source has deleted.
+  private var mirrorTopics: [(servers: String, topics: [String])] = []
   /// The views with another prefix in the same database.
   package private(set) var schemas: [String] = []
   /// The path of the `FolderNote` that lists some of the groups.
@@ -25,7 +28,10 @@ package struct OtherPlatforms: Sendable {
           + (groupNote.map { " and \($0)" } ?? ""))
     }
     var copies: [String] = []
-    if !topics.isEmpty { copies.append("the topics \(topics.joined(separator: ", "))") }
+    if !localTopics.isEmpty { copies.append("the topics \(localTopics.joined(separator: ", "))") }
+    for (servers, names) in mirrorTopics {
+      copies.append("the topics \(names.joined(separator: ", ")) on the mirror at \(servers)")
+    }
     if !schemas.isEmpty { copies.append("the schemas \(schemas.joined(separator: ", "))") }
     if !copies.isEmpty {
       places.append(
@@ -38,18 +44,29 @@ package struct OtherPlatforms: Sendable {
 
 extension OtherPlatforms {
   /// Blocks.
-  init(beside options: EraserOptions, in cluster: ErasedCluster) throws {
-    let (allGroups, allTopics): ([GroupFacts], [String]) = try cluster.ask(about: .allTopics) { access in
-      let groups = try access.coordinators.groups(requiresStable: false) { GroupOwner(group: $0) != nil }
-      return (groups, access.metadata.topics.keys.sorted())
+  init(beside options: EraserOptions, in cluster: ErasedCluster, isStandby: Bool) throws {
+    localTopics = try Self.foreignTopics(in: cluster)
+    schemas = try options.results.database?.schemasWithOtherPrefix() ?? []
+    // A standby has copies of its source's groups.
+    guard !isStandby else { return }
+    let allGroups: [GroupFacts] = try cluster.ask(about: .allTopics) { access in
+      try access.coordinators.groups(requiresStable: false) { GroupOwner(group: $0) != nil }
     }
     let own: [String] = try options.results.database?.generations().map(\.group) ?? [Sink.timeline.fileGroup]
     let note: FolderNote = .timelineGroups(in: options.directory)
     let noted: [String] = try GroupOwner.foreignGroups(among: note.lines(), own: own)
     groups = Set(GroupOwner.foreignGroups(among: allGroups.map(\.id), own: own) + noted).sorted()
     groupNote = noted.isEmpty ? nil : note.path
-    topics = allTopics.filter(Self.hasForeignEvents)
-    schemas = try options.results.database?.schemasWithOtherPrefix() ?? []
+  }
+
+  /// Blocks.
+  mutating func add(mirror: ErasedCluster, at servers: String) throws {
+    let names: [String] = try Self.foreignTopics(in: mirror).filter { !localTopics.contains($0) }
+    if !names.isEmpty { mirrorTopics.append((servers, names)) }
+  }
+
+  private static func foreignTopics(in cluster: ErasedCluster) throws -> [String] {
+    try cluster.ask(about: .allTopics) { $0.metadata.topics.keys.filter(hasForeignEvents).sorted() }
   }
 
   private static func hasForeignEvents(_ topic: String) -> Bool {

@@ -98,8 +98,10 @@ final class UserCopies: @unchecked Sendable {
       let found = try records.get()
       let lag = try resultLag(behind: log)
       let isCurrent: Bool = lag.map { $0 < Int64(ProbeCore.staleAfter) * 1000 } ?? false
+      let misplaced: [PartitionName] = try reader.partitionsWithMisplacedEvents(among: counts[.userActions])
+      let isComplete: Bool = found.isComplete && isCurrent && !misplaced.contains(found.own)
       let head: JSON = [
-        "export_of": user.json, "time": WallClock.milliseconds.json, "complete": (found.isComplete && isCurrent).json,
+        "export_of": user.json, "time": WallClock.milliseconds.json, "complete": isComplete.json,
         "behind_ms": lag.json,
       ]
       var body = Array(head.text().utf8) + [10]

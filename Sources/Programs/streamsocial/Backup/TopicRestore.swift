@@ -1,7 +1,10 @@
 import ClusterHost
 import CommandLineTool
+import Erasure
 import KafkaClient
 import PosixFiles
+import Primitives
+import Social
 
 /// `streamsocial topics restore`: creates a topic from a file of `topics save`.
 struct TopicRestore {
@@ -13,8 +16,9 @@ struct TopicRestore {
     "restore", summary: "Create a topic from a file written by `topics save`",
     discussion: """
       Checks the whole file first. The new topic gets the saved partitions and settings, and each record keeps its
-      partition, order, timestamp and headers. Offsets start from 0. If the saved retention would delete records at
-      once, the command fails, unless you choose the retention with --config.
+      partition, order, timestamp and headers. Offsets start from 0, or from 1 where user-actions had lost its first
+      records. If the saved retention would delete records at once, the command fails, unless you choose the retention
+      with --config.
       """,
     positionals: [Positional("NAME", help: "The new topic"), Positional("FILE", help: "The saved topic", kind: .path)],
     options: [Topics.config.spec, replicationFactor.spec] + SharedOptions.connection + [SharedOptions.output.spec],
@@ -40,12 +44,16 @@ struct TopicRestore {
     var oldest = Int64.max
     var largestBytes = 0
     var bytesOfPartition: [Int32: Int] = [:]
+    /// The partitions that begin with an erasure's marker.
+    var erased: Set<Int32> = []
 
     mutating func add(_ record: TopicWriter.Record) {
       count += 1
       oldest = min(oldest, record.timestamp ?? .max)
       largestBytes = max(largestBytes, record.mostBytes)
-      bytesOfPartition[record.partition ?? 0, default: 0] += record.mostBytes
+      let partition: Int32 = record.partition ?? 0
+      if bytesOfPartition[partition] == nil, EventLog.isRenumberedCut(at: 0, record.value) { erased.insert(partition) }
+      bytesOfPartition[partition, default: 0] += record.mostBytes
     }
   }
 
@@ -64,6 +72,9 @@ struct TopicRestore {
     do {
       var writer = try await SharedOptions.writer(arguments, codec: .none)
       writer.batchBytes = min(writer.batchBytes, batchBytes)
+      if name.hasSuffix(SocialTopic.userActions.name) {
+        try await skipFirstOffset(of: saved.truncated.filter { !survey.erased.contains($0) }, &writer)
+      }
       _ = try await SavedTopic.read(path) { records in
         count += try await writer.write(records.map { TopicWriter.Record($0) }).count
         progress.show("restored \(Text.grouped(count)) of \(TopicSave.records(survey.count))")
@@ -78,6 +89,14 @@ struct TopicRestore {
     progress.clear()
     TopicSave.report(
       count, "Restored \(name) from \(path), with its settings and \(TopicSave.records(count)).", arguments)
+  }
+
+  /// The platform takes a log that starts at offset 0 for a whole one, and would replace its views with it.
+  private func skipFirstOffset(of partitions: [Int32], _ writer: inout TopicWriter) async throws {
+    guard !partitions.isEmpty else { return }
+    _ = try await writer.write(partitions.map { TopicWriter.Record(partition: $0, key: [], value: nil) })
+    let starts = partitions.map { (TopicPartition(name, PartitionID($0)), Int64(1)) }
+    _ = try await SharedOptions.connect(arguments).deleteRecords(before: Dictionary(starts) { $1 })
   }
 
   /// Creates the topic with settings that neither reject, change nor delete a record. Returns the largest batch that

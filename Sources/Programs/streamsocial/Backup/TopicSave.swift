@@ -74,7 +74,12 @@ enum TopicSave {
     }
     var reader = try await RangeReader(whole: arguments)
     let topic = reader.topic
-    try write([SavedTopic(topic, try await SharedOptions.connect(arguments).settings(ofTopic: topic.name)).text])
+    let admin = try await SharedOptions.connect(arguments)
+    var saved = SavedTopic(topic, try await admin.settings(ofTopic: topic.name))
+    let places = topic.partitions.map { TopicPartition(topic.name, PartitionID($0.id)) }
+    let starts = try await admin.offsets(of: places, at: .earliest)
+    saved.truncated = places.filter { starts[$0] != 0 }.map(\.partition.rawValue).sorted()
+    try write([saved.text])
     try await reader.waitForTransactions(SharedOptions.patience(arguments))
     try await reader.run(take)
     // Meanwhile, compaction may have removed a record in favour of one that was written after the start.

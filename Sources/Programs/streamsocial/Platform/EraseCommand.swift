@@ -72,6 +72,7 @@ enum EraseCommand {
       arguments, servers: servers, results: results, dataDirectory: arguments[SharedOptions.dataDirectory])
     (options.isImmediate, options.periods.forDisks) = (arguments[now], Int64(arguments[timeout] * 1000))
     let report = try await run(options)
+    if let warning = report.backupWarning { Terminal.printError("warning: \(warning)") }
     Terminal.print(arguments[SharedOptions.output] == "json" ? json(report).text() : text(report, arguments))
     return .success
   }
@@ -101,7 +102,7 @@ enum EraseCommand {
         .notPossible, "the erasure was interrupted. No living post is lost. To complete it, run the command again")
     } catch let error
       where error is ErasureError || error is KnownMirrors.Unreachable || error is ErasureRefusal
-      || error is CopiesSetAside
+      || error is CopiesSetAside || error is IndirectMirrors.Unreachable
     {
       let isLate = if case ErasureError.stillOnDisk = error { true } else { false }
       throw ClusterError(isLate ? .timeout : .notPossible, "not erased: \(error)\(options.advice(for: error))")
@@ -137,6 +138,7 @@ enum EraseCommand {
       "clusters_with_detached_bucket": report.clustersWithDetachedBucket.json,
       "former_buckets": report.formerBuckets.json, "former_results": report.formerResults.json,
       "partitions_with_gaps": report.partitionsWithGaps.json,
+      "partitions_with_misplaced_events": report.partitionsWithMisplacedEvents.json,
       "other_platform_groups": report.otherPlatforms.groups.json,
       "other_platform_topics": report.otherPlatforms.topics.json,
       "other_platform_schemas": report.otherPlatforms.schemas.json,
