@@ -533,7 +533,7 @@ def test_erasure_continues_after_a_corrupt_archive_is_deleted(site):
     content = bytearray(segment.read_bytes())
     content[len(content) // 3] ^= 255
     segment.write_bytes(content)
-    site.broker.up(waits=False)
+    site.broker.up()
     site.machine.up()
     site.apply({"type": "delete", "user_id": 4, "post_id": site.apply(post(4, "medlarway"))["post_id"]})
     until(lambda: "differs from its checksum" in site.erasure_refusal(), 60, "the corruption is found")
