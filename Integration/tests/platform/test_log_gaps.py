@@ -521,6 +521,10 @@ def test_erasure_keeps_the_rest_of_a_truncated_archive(site):
 
 
 def test_erasure_continues_after_a_corrupt_archive_is_deleted(site):
+    def is_loss_reported():
+        site.machine.command("consume", "user-actions-history", "-e", "-b", site.broker.bootstrap)
+        return "user-actions-history-0" in site.machine.command("losses", "-b", site.broker.bootstrap).text
+
     # The archive needs several batches, so that its last one stays intact.
     for _ in range(100):
         site.gateway.post({**post(2, "rain"), "html": os.urandom(25_000).hex()})
@@ -533,10 +537,13 @@ def test_erasure_continues_after_a_corrupt_archive_is_deleted(site):
     content = bytearray(segment.read_bytes())
     content[len(content) // 3] ^= 255
     segment.write_bytes(content)
-    site.broker.up()
+    site.broker.up(waits=False)
+    # The broker restarts itself when it finds the corruption, and only then gives the records up.
+    until(is_loss_reported, 60, "the loss is reported")
+    site.broker.wait_until_healthy()
     site.machine.up()
     site.apply({"type": "delete", "user_id": 4, "post_id": site.apply(post(4, "medlarway"))["post_id"]})
-    until(lambda: "differs from its checksum" in site.erasure_refusal(), 60, "the corruption is found")
+    assert "differs from its checksum" in site.erasure_refusal()
 
     site.delete_archive()
     site.delete_records(site.start() + 1)
