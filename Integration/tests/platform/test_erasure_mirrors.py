@@ -58,6 +58,16 @@ def test_erasure_reaches_a_standby_that_still_follows_the_former_source(start_cl
     assert set(places(["quincelane", "livingpost"], north.directory)) == {"livingpost"}
 
 
+def test_erasure_waits_for_a_mirror_that_is_older_than_the_platform(start_cluster):
+    east, west = start_cluster("east", brokers=1), start_cluster("west", brokers=1)
+    follow(west, east)
+    with platform_on(east, "platform") as machine:
+        post_and_delete(machine)
+        west.down()
+        refusal = erase(machine)
+        assert refusal.code == 1 and f"--forget-mirror {west.bootstrap}" in refusal.error
+
+
 def test_the_old_topics_that_a_standby_keeps_after_a_repartition_are_named(start_cluster):
     east, west = start_cluster("east", brokers=1), start_cluster("west", brokers=1)
     with platform_on(east, "old") as old:

@@ -32,8 +32,8 @@ extension Eraser {
     /// Nothing shows whether a bucket still has a backup from before it was disabled.
     package var backupWarning: String? {
       guard !isStandby, buckets.contains(where: { $0.backupLag < 0 }) else { return nil }
-      return "the S3 backup is disabled, so it has no archive. A backup from before that has now lost the old events. "
-        + "If you rely on it, enable streamsocial.backup.interval.ms again"
+      return "the S3 backup is disabled, so the bucket lacks the archive. If it has an earlier backup, that has lost "
+        + "the old events. To complete it, enable streamsocial.backup.interval.ms again"
     }
 
     /// The addresses of the buckets in which the erased records stay as old versions.

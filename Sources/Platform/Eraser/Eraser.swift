@@ -33,7 +33,8 @@ package struct Eraser: Sendable {
     let counts = try WorkerThread.wait { try await PlatformTopics.counts(on: servers, creating: false) }
     let cluster = try host.connect()
     try checkPlatform(in: cluster, counts)
-    let site: ClusterSite = try site(of: cluster, counts, on: host)
+    let site = try ClusterSite(cluster, on: host, counts: counts, options.forSite)
+    let mirrors: [ErasedCluster] = try site.mirrorClusters()
     try site.checkDeadLetters()
     var pass = ErasurePass(site, counts: counts, periods: options.periods)
     var report = Report(
@@ -71,24 +72,10 @@ package struct Eraser: Sendable {
     report.partitionsWithMisplacedEvents = try SocialReader(options.results)
       .partitionsWithMisplacedEvents(among: counts[.userActions]).map { "\(LogName.events($0))" }
     report.otherPlatforms = try OtherPlatforms(beside: options, in: cluster, isStandby: site.isStandby)
-    for mirror in former.map(\.servers) where mirror != servers {
-      try report.otherPlatforms.add(mirror: host.mirror(at: mirror), at: mirror)
-    }
+    for mirror in mirrors { try report.otherPlatforms.add(mirror: mirror) }
     // An erasure may take hours.
     try site.checkDeadLetters()
     return report
-  }
-
-  private func site(of cluster: ErasedCluster, _ counts: PartitionCounts, on host: LocalEraserHost) throws
-    -> ClusterSite
-  {
-    var settings: ClusterSite.Options = options.forSite
-    let site = try ClusterSite(cluster, on: host, counts: counts, settings)
-    let direct: [String] = try site.formerBuckets().map(\.servers).filter { $0 != options.servers }
-    let indirect: [String] = try IndirectMirrors(host: host).behind(direct, of: cluster)
-    guard !indirect.isEmpty else { return site }
-    settings.mirrors += indirect
-    return try ClusterSite(cluster, on: host, counts: counts, settings)
   }
 
   /// The events leave the backup, so their copies must enter it.

@@ -90,10 +90,7 @@ package struct EraserOptions: Sendable {
     case ErasureError.openTransaction: ". `streamsocial transactions list` shows it"
     case let error as KnownMirrors.Unreachable:
       ". If it requires authentication: --mirror-config FILE. If it is permanently gone: "
-        + "streamsocial erase --forget-mirror \(Shell.word(error.servers)) -b \(Shell.word(servers))"
-    case let error as IndirectMirrors.Unreachable:
-      ". If it is permanently gone: "
-        + "streamsocial erase --forget-mirror \(Shell.word(error.servers)) -b \(Shell.word(error.parent))"
+        + "streamsocial erase --forget-mirror \(Shell.word(error.servers)) -b \(Shell.word(error.parent ?? servers))"
     default: ""
     }
   }

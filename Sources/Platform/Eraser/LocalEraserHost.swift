@@ -57,10 +57,6 @@ final class LocalEraserHost: EraserHost, @unchecked Sendable {
 
   func connect(toMirror servers: String) throws -> any ClusterLink { try link(to: servers, options.mirrorSecurity) }
 
-  func mirror(at servers: String) throws -> ErasedCluster {
-    ErasedCluster(.mirror, servers: servers, link: try connect(toMirror: servers), on: self)
-  }
-
   private func link(to servers: String, _ security: ClientSecurity) throws -> BrokerLink {
     do {
       return try WorkerThread.wait {

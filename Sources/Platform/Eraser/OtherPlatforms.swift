@@ -60,9 +60,9 @@ extension OtherPlatforms {
   }
 
   /// Blocks.
-  mutating func add(mirror: ErasedCluster, at servers: String) throws {
+  mutating func add(mirror: ErasedCluster) throws {
     let names: [String] = try Self.foreignTopics(in: mirror).filter { !localTopics.contains($0) }
-    if !names.isEmpty { mirrorTopics.append((servers, names)) }
+    if !names.isEmpty { mirrorTopics.append((mirror.servers, names)) }
   }
 
   private static func foreignTopics(in cluster: ErasedCluster) throws -> [String] {

@@ -103,7 +103,8 @@ package struct Edition: Sendable, Equatable {
     return nil
   }
 
-  /// Whether the history has copies of another log's records, as after the topic was deleted and created again.
+  /// Whether the history has copies of another log's records, as after the topic was deleted and created again, or
+  /// copies of records that the log has lost.
   /// An erasure would take them for abandoned copies, and delete them.
   package static func hasForeignCopies(of partition: PartitionName, in logs: any Logs) throws -> Bool {
     let history = LogName.history(partition)
@@ -114,7 +115,7 @@ package struct Edition: Sendable, Equatable {
       next = piece.next
       guard let copy = piece.records.lazy.compactMap(HistoryRecord.original).first else { continue }
       let log = LogName.events(partition)
-      if try copy.offset < logs.offset(of: log, at: .start) { return false }
+      if try copy.offset < logs.offset(of: log, at: .start) { return true }
       if try copy.offset >= logs.offset(of: log, at: .end) { return true }
       return try logs.records(of: log, at: copy.offset..<copy.offset + 1).first?.timestamp != copy.timestamp
     }

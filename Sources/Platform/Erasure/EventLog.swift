@@ -12,7 +12,8 @@ package struct EventLog {
   package private(set) var start: Int64 = 0
   /// The copy of the records below `start`. Nil unless erasure has cut the log.
   package private(set) var edition: Edition?
-  /// Whether erasure has cut the log, but its history is not here. A new mirror may still be copying it.
+  /// Whether erasure has cut the log, but no edition matches it. A new mirror may still be copying the history, or the
+  /// log was restored with new offsets.
   package private(set) var awaitsHistory = false
   private let logs: any Logs
   /// Where the last read in the history ended. The checksum is nil unless it has read the edition from its beginning.

@@ -167,7 +167,7 @@ package final class BackupRounds {
   }
 
   package var figures: Tiers.Figures {
-    var figures = tiers.figures
+    var figures = tiers.figures(of: partitions.all)
     figures.backupLag = figures.backupLag.map { max($0, data.loop.wallClock.subtracting(clamping: completeAt)) }
     if case .refused(let reason) = tiers.ownership {
       // All other problems may follow from this one.

@@ -40,6 +40,9 @@ package final class ClusterSite: ErasureSite {
   package func report(_ progress: String) { host.report(progress) }
   package func clean(_ cleaning: ResultCleaning) throws { try host.clean(cleaning) }
 
+  /// The mirrors that an erasure here must reach. Throws if one does not answer.
+  package func mirrorClusters() throws -> [ErasedCluster] { isStandby ? [] : try mirrors.all() }
+
   // MARK: - Logs
 
   package func offset(of log: LogName, at edge: LogEdge) throws -> Int64 { try host.offset(of: log, at: edge) }
@@ -111,9 +114,7 @@ package final class ClusterSite: ErasureSite {
     // The events leave a backup at once. So it must have their history first.
     var needsBackup = offsets.keys.contains { if case .events = $0 { true } else { false } }
     if flaw("events are deleted before the backup has their history") { needsBackup = false }
-    if needsBackup {
-      try waitForBuckets("has the archive topic") { report, waited in report.backupLag < waited }
-    }
+    if needsBackup { try waitForBuckets(until: .backedUp) }
     let starts = Dictionary(uniqueKeysWithValues: offsets.map { ($0.place, $1) })
     try cluster.ask(about: .topics(topics.names)) { try $0.orders.deleteRecords(before: starts) }
     try waitForDeletedObjects()
@@ -148,14 +149,14 @@ package final class ClusterSite: ErasureSite {
 
   /// The former buckets of this cluster and of each mirror.
   package func formerBuckets() throws -> [(servers: String, buckets: FormerBuckets)] {
-    try ([cluster] + (isStandby ? [] : mirrors.all())).map { holder in
+    try ([cluster] + mirrorClusters()).map { holder in
       (holder.servers, try holder.ask { try FormerBuckets(of: $0) })
     }
   }
 
   /// Throws `CopiesSetAside`. It waits a little, because the folder of a replica that has just moved goes by itself.
   private func checkNothingIsSetAside() throws {
-    for holder in try [cluster] + (isStandby ? [] : mirrors.all()) {
+    for holder in try [cluster] + mirrorClusters() {
       let deadline = now + 3000
       while true {
         let places = try holder.ask { try $0.reports.placesSetAside(of: topics.names) }
@@ -169,34 +170,13 @@ package final class ClusterSite: ErasureSite {
   @discardableResult
   private func waitForDeletedObjects() throws -> [BucketReport] {
     if flaw("an erasure does not wait for the bucket") { return [] }
-    return try waitForBuckets("has deleted the old records") { report, _ in report.pendingDeletions == 0 }
+    return try waitForBuckets(until: .deleted)
   }
 
-  /// Waits until `isDone` accepts the report of each broker here and in the mirrors, and returns those reports.
-  ///
-  /// `isDone` also gets the milliseconds between this call and the question. A new leader counts the backup's age from
-  /// its election, so that starts the count again.
   @discardableResult
-  private func waitForBuckets(_ goal: String, until isDone: (BucketReport, Int64) -> Bool) throws -> [BucketReport] {
-    let began = now
-    return try ([cluster] + (isStandby ? [] : mirrors.all())).flatMap { holder -> [BucketReport] in
-      var leaders = (epochs: [Int32](), since: began)
-      while true {
-        let asked = now
-        let reports = try holder.ask { $0.reports.buckets() }
-        if reports?.isEmpty == true { return [] }
-        let metadata = try holder.metadata(of: topics.names)
-        let epochs = metadata.allPartitions.compactMap { metadata[$0]?.leaderEpoch }
-        if epochs != leaders.epochs { leaders = (epochs, since: now) }
-        if let reports, reports.allSatisfy({ isDone($0, max(0, asked - leaders.since)) }) { return reports }
-        guard asked - began < options.bucketTimeoutMilliseconds else {
-          throw ErasureRefusal(
-            description: "it is not sure that the bucket \(goal). See why: streamsocial status -b \(holder.servers)")
-        }
-        if reports != nil { report("waiting until the bucket \(goal)") }
-        try pause(milliseconds: 250)
-      }
-    }
+  private func waitForBuckets(until goal: BucketWait.Goal) throws -> [BucketReport] {
+    let wait = BucketWait(goal, topics: topics.names, on: host, timeout: options.bucketTimeoutMilliseconds)
+    return try ([cluster] + mirrorClusters()).flatMap(wait.run)
   }
 }
 

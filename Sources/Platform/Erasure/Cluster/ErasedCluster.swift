@@ -9,14 +9,17 @@ package struct ErasedCluster {
     package var timeoutMilliseconds: Int64 { self == .source ? 30_000 : 5000 }
   }
 
-  let servers: String
+  package let servers: String
+  /// For a mirror of a mirror, the addresses of the one that it follows.
+  private let parent: String?
   private let role: Role
   private let access: ClusterAccess
   private let host: any EraserHost
 
-  package init(_ role: Role, servers: String, link: any ClusterLink, on host: any EraserHost) {
+  package init(_ role: Role, servers: String, parent: String? = nil, link: any ClusterLink, on host: any EraserHost) {
     self.role = role
     self.servers = servers
+    self.parent = parent
     self.host = host
     access = ClusterAccess(link)
   }
@@ -32,7 +35,7 @@ package struct ErasedCluster {
         try host.pause(milliseconds: 50)
       }
     } catch let error as QueryError where role == .mirror {
-      throw KnownMirrors.Unreachable(servers: servers, reason: error.brief)
+      throw KnownMirrors.Unreachable(servers: servers, parent: parent, reason: error.brief)
     }
   }
 
@@ -41,5 +44,16 @@ package struct ErasedCluster {
 
   package func settings(of topic: String) throws -> [String: String] {
     try ask { try $0.catalog.settings(of: .topic(topic)) }
+  }
+}
+
+extension ClusterAccess {
+  /// The settings for all brokers. A hosted service, or a mirror that another program fills, need not show them.
+  func visibleSettings() throws -> [String: String] {
+    do {
+      return try catalog.settings(of: .cluster)
+    } catch let error as QueryError where error.code == .invalidRequest || error.code == .clusterAuthorizationFailed {
+      return [:]
+    }
   }
 }

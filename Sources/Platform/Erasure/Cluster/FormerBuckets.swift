@@ -9,13 +9,7 @@ package struct FormerBuckets {
   package private(set) var urls: [String] = []
 
   init(of cluster: ClusterAccess) throws {
-    let settings: [String: String]
-    do {
-      settings = try cluster.catalog.settings(of: .cluster)
-    } catch let error as QueryError where error.code == .invalidRequest || error.code == .clusterAuthorizationFailed {
-      // A hosted service, or a mirror that another program fills, need not show these settings.
-      return
-    }
+    let settings: [String: String] = try cluster.visibleSettings()
     guard settings[Setting.streamsocialRemoteHistory.name] != nil else { return }
     let reports = cluster.reports.buckets() ?? []
     isDetached = reports.count < cluster.metadata.brokers.count

@@ -1,8 +1,6 @@
 import ClusterQueries
 import Primitives
 import Settings
-import Sinks
-import Social
 
 /// The clusters that copy the platform's topics.
 ///
@@ -11,8 +9,14 @@ import Social
 package final class KnownMirrors {
   package struct Unreachable: Error, CustomStringConvertible {
     package var servers: String
+    /// The mirror that has the note. Nil if the source has it.
+    package var parent: String?
     var reason: String
-    package var description: String { "the mirror at \(servers) does not answer, and may lose records: \(reason)" }
+
+    package var description: String {
+      let place: String = parent.map { "\(servers), which follows \($0)," } ?? servers
+      return "the mirror at \(place) does not answer, and may lose records: \(reason)"
+    }
   }
 
   private static let prefix = "streamsocial.copied.to."
@@ -28,9 +32,8 @@ package final class KnownMirrors {
     self.host = host
   }
 
-  /// Leaves the note if the source has a platform. It needs the metadata of all topics.
+  /// Every source gets the note, because a platform may start there later.
   package static func note(_ mirror: String, at source: ClusterAccess) throws {
-    guard source.metadata.topics.keys.contains(where: { $0.hasSuffix(SocialTopic.userActions.name) }) else { return }
     try source.orders.alter(.cluster, [(prefix + mirror, "true")])
   }
 
@@ -38,13 +41,19 @@ package final class KnownMirrors {
     try source.orders.alter(.cluster, [(prefix + mirror, nil)])
   }
 
-  /// The clusters that still follow this one. Throws if a noted or named one does not answer.
+  /// The clusters that still follow this one, directly or through others. Throws if a noted or named one does not answer.
   func all() throws -> [ErasedCluster] {
     if let found { return found }
+    let direct: [ErasedCluster] = try directMirrors()
+    let mirrors: [ErasedCluster] = try (direct + mirrors(behind: direct)).sorted { $0.servers < $1.servers }
+    found = mirrors
+    return mirrors
+  }
+
+  private func directMirrors() throws -> [ErasedCluster] {
     let id = try source.metadata(of: []).id
     let settings = try settingsOfSource()
-    let noted = settings.keys.filter { $0.hasPrefix(Self.prefix) }.map { String($0.dropFirst(Self.prefix.count)) }
-    var required = named + noted.sorted()
+    var required = named + Self.noted(in: settings)
     if flaw("an eraser overlooks the notes of mirrors") { required = named }
     // After a switch, the former source follows this cluster. After a promotion, it may be gone for ever.
     let former = MirrorDefinition.all(in: settings).filter { !$0.state.isCopying }.map(\.servers)
@@ -55,15 +64,39 @@ package final class KnownMirrors {
         if try follows(mirror, sourceID: id) { mirrorsByID[try mirror.metadata(of: []).id] = mirror }
       } catch is Unreachable where !required.contains(servers) {}
     }
-    let mirrors = mirrorsByID.values.sorted { $0.servers < $1.servers }
-    found = mirrors
+    return mirrorsByID.values.sorted { $0.servers < $1.servers }
+  }
+
+  /// After `mirror switch`, the other standbys still follow the former source.
+  private func mirrors(behind direct: [ErasedCluster]) throws -> [ErasedCluster] {
+    guard !direct.isEmpty else { return [] }
+    // The former source has a note of `source`, which need not accept the mirrors' credentials.
+    var known: Set<String> = Set(
+      try source.metadata(of: []).addresses + direct.flatMap { SettingValue.items($0.servers) })
+    var mirrors: [ErasedCluster] = []
+    var parents: [ErasedCluster] = direct
+    while let parent = parents.popLast() {
+      let (id, settings): (String, [String: String]) = try parent.ask { ($0.metadata.id, try $0.visibleSettings()) }
+      for servers in Self.noted(in: settings) where known.isDisjoint(with: SettingValue.items(servers)) {
+        let mirror: ErasedCluster = try connect(to: servers, parent: parent.servers)
+        guard try follows(mirror, sourceID: id) else { continue }
+        known.formUnion(SettingValue.items(servers))
+        mirrors.append(mirror)
+        parents.append(mirror)
+      }
+    }
     return mirrors
   }
 
-  private func connect(to servers: String) throws -> ErasedCluster {
+  private static func noted(in settings: [String: String]) -> [String] {
+    settings.keys.filter { $0.hasPrefix(prefix) }.map { String($0.dropFirst(prefix.count)) }.sorted()
+  }
+
+  private func connect(to servers: String, parent: String? = nil) throws -> ErasedCluster {
     do {
-      return ErasedCluster(.mirror, servers: servers, link: try host.connect(toMirror: servers), on: host)
-    } catch let error as QueryError { throw Unreachable(servers: servers, reason: error.brief) }
+      let link: any ClusterLink = try host.connect(toMirror: servers)
+      return ErasedCluster(.mirror, servers: servers, parent: parent, link: link, on: host)
+    } catch let error as QueryError { throw Unreachable(servers: servers, parent: parent, reason: error.brief) }
   }
 
   private func follows(_ mirror: ErasedCluster, sourceID: String) throws -> Bool {

@@ -90,7 +90,7 @@ enum MirrorCreation {
   static func leaveNote(of mirror: RemoteCluster, at source: RemoteCluster, called name: String = "The source") async {
     guard let servers = try? await mirror.addresses().prefix(3).joined(separator: ",") else { return }
     do {
-      try await source.ask(about: .allTopics) { try KnownMirrors.note(servers, at: $0) }
+      try await source.ask { try KnownMirrors.note(servers, at: $0) }
     } catch {
       Terminal.printError(
         "\(name) has no note of this mirror (\(error)). If you erase there, add: --mirror \(servers)")

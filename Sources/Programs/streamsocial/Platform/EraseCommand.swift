@@ -102,7 +102,7 @@ enum EraseCommand {
         .notPossible, "the erasure was interrupted. No living post is lost. To complete it, run the command again")
     } catch let error
       where error is ErasureError || error is KnownMirrors.Unreachable || error is ErasureRefusal
-      || error is CopiesSetAside || error is IndirectMirrors.Unreachable
+      || error is CopiesSetAside
     {
       let isLate = if case ErasureError.stillOnDisk = error { true } else { false }
       throw ClusterError(isLate ? .timeout : .notPossible, "not erased: \(error)\(options.advice(for: error))")

@@ -144,9 +144,10 @@ package final class Tiers {
     package var hasFork = false
   }
 
-  package var figures: Figures {
+  /// Includes a partition whose leadership has begun since the last tick, because an eraser relies on its lag.
+  package func figures(of partitions: some Collection<HostedPartition>) -> Figures {
     var figures = Figures(counts: bucket.counts, cacheBytes: cache.bytes, backupLag: backsUp ? 0 : nil)
-    for tier in tiers.values where tier.partition.isServed { tier.add(to: &figures, at: data.now) }
+    for partition in partitions where partition.isServed { self[partition].add(to: &figures, at: data.now) }
     figures.problems.sort()
     return figures
   }
