@@ -432,6 +432,13 @@ def test_erasure_refuses_or_warns_if_the_backup_does_not_get_the_archive(buckets
     cluster.properties.append("streamsocial.backup.interval.ms=-1")
     cluster.up()
     assert "the S3 backup is disabled" in erase().error
+    check = run(PROGRAM, "restore", "--check", "--data-dir", cluster.directory)
+    assert check.code == 1 and "the backup is disabled, and has lost records" in check.error
+    assert re.search(r"is there, except:\n(.*\n)*  user-actions-\d+: offsets \d+ to \d+ were deleted", check.text)
+    cluster.down()
+    cluster.properties[-1] = QUICK[0]
+    cluster.up()
+    until(lambda: run(PROGRAM, "restore", "--check", "--data-dir", cluster.directory).code == 0, 60, "it is complete")
 
 
 def test_the_demo_checks_what_the_restore_says(buckets, scratch, port):

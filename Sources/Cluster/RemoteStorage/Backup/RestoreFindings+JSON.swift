@@ -83,6 +83,7 @@ extension RestoreFindings.Partition {
     return [
       "topic": name.topic.json, "partition": name.partition.rawValue.json, "offsets": pair(offsets),
       "complete_at_ms": completeAt.json, "lost": lost.map(pair).json, "bad_objects": badObjects.json,
+      "deleted_later": deletedLater.map(pair) ?? .null,
     ]
   }
 
@@ -94,6 +95,7 @@ extension RestoreFindings.Partition {
     self.init(
       name: TopicPartition(row.word("topic"), PartitionID(Int32(clamping: row["partition"]?.integer ?? 0))),
       offsets: range(row["offsets"]), completeAt: row.moment("complete_at_ms"), lost: row.rows("lost").map(range),
+      deletedLater: row.rows("deleted_later").isEmpty ? nil : range(row["deleted_later"]),
       badObjects: row.words("bad_objects"))
   }
 }

@@ -20,6 +20,8 @@ struct Survey {
   private(set) var hasNewLoss = false
   private let source: BucketTool
   private let report: BackupReport
+  /// Whether a broker last ran without a backup. It then still deletes records in the bucket, but adds none.
+  private let isBackupDisabled: Bool
 
   /// - Parameter target: the new cluster's place.
   init(of source: BucketTool, for target: BucketTool) throws {
@@ -29,6 +31,8 @@ struct Survey {
     guard let backup = try source.catalog() else { throw RestoreRefusal.noBackup(cluster: source.cluster) }
     self.backup = backup
     files = try source.files(of: backup.image)
+    let intervals: [String] = files.values.compactMap { $0.values[Setting.streamsocialBackupIntervalMs.name] }
+    isBackupDisabled = intervals.compactMap { Int64($0) }.contains { $0 <= 0 }
     let owner = try target.get(target.layout.owner)?.bytes
     history = RestoredHistory(backup.catalog, backup.image, owner: owner, now: source.bench.now())
     findings = RestoreFindings(cluster: source.cluster, newCluster: target.cluster, restoredAt: source.bench.now())
@@ -99,6 +103,10 @@ struct Survey {
     var found = RestoreFindings.Partition(name: partition.name, offsets: result.manifest.start..<result.manifest.end)
     if isBackedUp(partition.name.topic) { found.completeAt = reached?.at ?? earlier?.completeAt }
     found.lost = lost.union(earlier?.lost ?? []).sorted { $0.lowerBound < $1.lowerBound }
+    found.deletedLater = earlier?.deletedLater
+    if isBackupDisabled, let deleted = reached?.range.clamped(to: .zero..<(stored?.start ?? .zero)), !deleted.isEmpty {
+      found.deletedLater = deleted
+    }
     found.badObjects = result.badObjects
     findings.partitions.append(found)
   }

@@ -50,6 +50,10 @@ extension RestoreText {
     if findings.usesSpareCatalog || findings.partitions.contains(where: { !$0.badObjects.isEmpty }) {
       return "the backup is damaged, but a restore loses no record by that. Nothing was changed."
     }
+    if findings.partitions.contains(where: { $0.deletedLater != nil }) {
+      return "the backup is disabled, and has lost records that the cluster has deleted since. Nothing was changed. "
+        + "To bring it up to date, enable streamsocial.backup.interval.ms again."
+    }
     guard findings.completeAt == nil || !findings.unfinishedPartitions.isEmpty else { return nil }
     return "the backup is not known to be complete. Nothing was changed. A new topic needs one backup interval. "
       + "For other reasons, see: \(clusterCommand("status"))"
