@@ -692,6 +692,8 @@ def test_erasure_and_exports_report_events_that_added_partitions_have_misplaced(
     assert [is_export_complete(site.machine, user) for user in users] == stayed
     assert json.loads(site.erase("-o", "json"))["partitions_with_misplaced_events"] == ["user-actions-1"]
     assert "is erased, except in the log and the views" in site.erase()
+    status = ["status", "-b", site.broker.bootstrap]
+    until(lambda: "Erasure does not see deletions" in site.machine.command(*status).text, 90, "status names them")
 
 
 def test_a_forged_gap_header_cannot_control_the_terminal(site):

@@ -23,10 +23,14 @@ package final class DeletionWatch: Sendable {
     package var isInUse: Bool
     /// Why the search cannot go on. `oldest` is then only the earliest possible time.
     package var trouble: String?
+    /// Whether events are quarantined in the wrong partitions. The search does not see deletions among them.
+    package var hasMisplacedEvents: Bool = false
 
     package var json: JSON {
-      let members: [(String, JSON)] = [("oldest_deletion", oldest.json), ("in_use", isInUse.json)]
-      return .object(members + (trouble.map { [("trouble", $0.json)] } ?? []))
+      var members: [(String, JSON)] = [("oldest_deletion", oldest.json), ("in_use", isInUse.json)]
+      if let trouble { members.append(("trouble", trouble.json)) }
+      if hasMisplacedEvents { members.append(("has_misplaced_events", true)) }
+      return .object(members)
     }
   }
 
@@ -96,6 +100,7 @@ private struct Search {
   private var savedCheckpoint = DeletionCheckpoint()
   private var checkpointIsDue = ContinuousClock.now
   private var hasCaughtUp = false
+  private var misplaced: (exist: Bool, checkedUntil: ContinuousClock.Instant) = (false, .now)
 
   init(servers: String, counts: PartitionCounts, results: SocialReader, notes: any ErasureNotes) {
     self.servers = servers
@@ -164,7 +169,18 @@ private struct Search {
     if oldest != nil { open = [:] }
     let since = min(journal.erasedUntil ?? 0, cleanedUntil)
     let replacement = try await WorkerThread.run { [results] in try results.firstReplacement(since: since) }
-    return .init(oldest: [oldest, replacement].compactMap(\.self).min(), isInUse: journal != Journal())
+    return .init(
+      oldest: [oldest, replacement].compactMap(\.self).min(), isInUse: journal != Journal(),
+      hasMisplacedEvents: try await hasMisplacedEvents())
+  }
+
+  private mutating func hasMisplacedEvents() async throws -> Bool {
+    guard .now >= misplaced.checkedUntil else { return misplaced.exist }
+    let partitions: [PartitionName] = try await WorkerThread.run { [results, counts] in
+      try results.partitionsWithMisplacedEvents(among: counts[.userActions])
+    }
+    misplaced = (!partitions.isEmpty, .now + .seconds(30))
+    return misplaced.exist
   }
 
   private mutating func restoreCheckpoint(from topic: inout TopicReader) async throws {

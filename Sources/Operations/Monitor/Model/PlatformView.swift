@@ -36,11 +36,17 @@ public struct PlatformView: Codable, Sendable, Equatable {
     public var isInUse: Bool
     /// Why the archive cannot be read. `oldestDeletion` is then only the earliest possible time.
     public var trouble: String?
+    /// True if events are quarantined in the wrong partitions, where erasure does not see deletions.
+    public var hasMisplacedEvents: Bool?
 
     /// For `status`. Nil if there is nothing to say.
     public func text(at now: Int64, isStandby: Bool, command: String) -> String? {
       if let trouble { return "Erasure and exports fail: \(trouble). See docs/guides/refusals.md#the-platform" }
       guard let oldestDeletion else {
+        if hasMisplacedEvents == true {
+          return "Erasure does not see deletions among the events that are quarantined in the wrong partitions. "
+            + "`streamsocial repartition` moves them."
+        }
         return isInUse
           ? "Erasure: every deletion in the log is erased from this platform's topics and current views." : nil
       }

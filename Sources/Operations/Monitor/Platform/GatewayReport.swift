@@ -53,6 +53,7 @@ struct GatewayReport: Sendable, Equatable {
       erasure = .init(
         oldestDeletion: json["erasure"]?["oldest_deletion"]?.integer.map { Int64(max(0, $0)) }, isInUse: isInUse)
       if let trouble = json["erasure"]?["trouble"] { erasure?.trouble = Self.text(trouble) }
+      erasure?.hasMisplacedEvents = json["erasure"]?["has_misplaced_events"]?.bool
     }
     if let sender = json["webhook"], let behind = sender["behind_ms"]?.integer {
       let reason = sender["trouble"]?.string == nil ? nil : Self.text(sender["trouble"])

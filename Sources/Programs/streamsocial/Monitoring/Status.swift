@@ -139,8 +139,10 @@ enum Status {
   }
 
   private static func json(_ erasure: PlatformView.Erasure) -> JSON {
-    let members: [(String, JSON)] = [("oldest_deletion", erasure.oldestDeletion.json), ("in_use", erasure.isInUse.json)]
-    return .object(members + (erasure.trouble.map { [("trouble", $0.json)] } ?? []))
+    var members: [(String, JSON)] = [("oldest_deletion", erasure.oldestDeletion.json), ("in_use", erasure.isInUse.json)]
+    if let trouble = erasure.trouble { members.append(("trouble", trouble.json)) }
+    if erasure.hasMisplacedEvents == true { members.append(("has_misplaced_events", true)) }
+    return .object(members)
   }
 
   private static func json(webhook: PlatformView.Webhook?) -> JSON {
