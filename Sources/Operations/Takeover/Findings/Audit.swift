@@ -143,6 +143,13 @@ struct Audit {
     let missing = theirs.subtracting(ours).filter { !$0.isWithheld(by: stored) }
     return (side == .here ? ours.subtracting(theirs) : missing).subtracting(fence).ordered
   }
+
+  /// The source's entries that were revoked here before a rejoin, and so are not copied.
+  var withheldRights: [AccessControlEntry] {
+    guard let ours = here.rights.all, let theirs = source.rights.all else { return [] }
+    let stored: Set<String> = Set(definition.rights)
+    return theirs.subtracting(ours).filter { $0.isWithheld(by: stored) }.ordered
+  }
 }
 
 /// How much of each partition is compared.

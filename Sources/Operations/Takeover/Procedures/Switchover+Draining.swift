@@ -195,6 +195,8 @@ extension Switchover {
       try waitForOffsets(audit, status, since: since, earlier: groups, at: now)
       ?? waitForRights(audit, status, since: since, at: now)
     if let wait { return [wait] + lastLooks }
+    // The brokers keep their notes in memory, and one may restart during the promotion.
+    outcome.notes += status.notes
     phase = .promoting(since: now)
     return [.change(.here, .state(.switched, of: definition.name)), .look(.here, [.statuses])]
   }

@@ -63,7 +63,7 @@ package struct Switchover: Procedure {
   }
 
   package let definition: MirrorDefinition
-  package private(set) var outcome = Outcome()
+  package internal(set) var outcome = Outcome()
   let options: Options
   var phase = Phase.beginning
   var fence = SourceFence.promise
@@ -197,7 +197,12 @@ package struct Switchover: Procedure {
     outcome.localGroups = running.union(audit.status?.localGroups ?? []).sorted()
     outcome.localTopics = audit.localTopics
     outcome.localRights = audit.rights(onlyAt: .here)
-    outcome.notes += audit.status?.notes ?? []
+    outcome.notes += (audit.status?.notes ?? []).filter { !outcome.notes.contains($0) }
+    // A repeated command may find no note of them.
+    let unnamed: [String] = audit.withheldRights.map(\.summary).filter { name in
+      !outcome.notes.contains { $0.contains(name) }
+    }
+    outcome.notes += unnamed.map { "this ACL stays revoked here, although the source has it: \($0)" }
   }
 
   // MARK: failures
