@@ -54,7 +54,8 @@ def test_erasure_reaches_a_standby_that_still_follows_the_former_source(start_cl
         refusal = erase(new)
         assert refusal.code == 1 and f"--forget-mirror {north.bootstrap} -b {east.bootstrap}" in refusal.error
         north.up()
-        assert erase(new).text.endswith(" is erased.\n")
+        done = erase(new)
+        assert done.text.endswith(" is erased.\n"), done.error
     assert set(places(["quincelane", "livingpost"], north.directory)) == {"livingpost"}
 
 
