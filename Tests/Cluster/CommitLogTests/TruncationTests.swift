@@ -52,6 +52,25 @@ import Testing
     }
   }
 
+  /// A follower at offset 0 would never reach the end of such a leader.
+  @Test func aPowerFailureLeavesNoOffsetsBeforeARestartedEmptyLog() throws {
+    var recovery = LogRecovery()
+    recovery.keepsGaps = true
+    for seed in UInt64(1)...40 {
+      let disk = MemoryFileSystem()
+      let log = try openLog(disk)
+      try disk.syncDirectory("log")
+      try disk.syncDirectory(disk.parent(of: "log"))
+      try log.truncateFully(startingAt: Offset(10))
+      var random = RandomSource(seed: seed)
+      disk.crash(using: &random)
+      let again = try PartitionLog.open(
+        directory: "log", config: LogConfig(), fileSystem: disk, recoveryPoint: .zero, logStartOffset: nil,
+        wasCleanShutdown: false, recovery: recovery, now: start)
+      #expect(again.logStartOffset == again.logEndOffset, "seed \(seed)")
+    }
+  }
+
   /// A leader that wrote nothing leaves an epoch that begins at its log's end. If the next leader does not know this
   /// epoch, the truncation removes no records, but must still remove the epoch (KAFKA-10706).
   @Test func truncationAtTheEndForgetsAnEpochWithoutRecords() throws {

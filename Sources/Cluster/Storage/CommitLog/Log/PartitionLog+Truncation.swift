@@ -109,8 +109,9 @@ extension PartitionLog {
         try io { () throws(FileError) in try fileSystem.unlink(path) }
       }
       try removeOffloadMark()
-      if logEndOffset > .zero, offset > logEndOffset {
-        // Otherwise a power failure could keep an old segment before the new one, with outdated producers.
+      if offset > logEndOffset {
+        // Otherwise a power failure could keep an old segment before the new one. It would have outdated producers, and
+        // even an empty one would leave a range of offsets that no follower can fetch.
         let path = directory
         try io { () throws(FileError) in try fileSystem.syncDirectory(path) }
       }
