@@ -33,7 +33,7 @@ private final class IdleBrokers: ClusterLink, EraserHost {
 
   private var metadata: MetadataResponse {
     var response = MetadataResponse()
-    response.brokers = [1, 2].map { id in
+    response.brokers = [Int32(1), 2].map { id in
       var broker = MetadataResponse.MetadataResponseBroker()
       (broker.nodeId, broker.host, broker.port) = (id, "broker", id)
       return broker
