@@ -54,9 +54,12 @@ package struct TimelineFloor: Sendable {
   package func positions(where isWanted: (PartitionName) -> Bool) throws(DatabaseError) -> Offsets {
     var result: Offsets = [:]
     for (partition, generations) in try folder.generations() where isWanted(partition) {
-      let file: ResultFile? = generations.lazy.compactMap { try? ResultFile(folder, partition, generation: $0) }.first
-      // `TimelineRequirement` covers missing and corrupt files.
-      if let file, let cursor = try? Cursor.read(file.connection) { result[partition] = cursor.next }
+      for generation in generations {
+        // `TimelineRequirement` covers missing and corrupt files.
+        guard let file = try? ResultFile(folder, partition, generation: generation) else { continue }
+        result[partition] = (try? Cursor.read(file.connection))?.next
+        break
+      }
     }
     return result
   }

@@ -45,6 +45,30 @@ private func found(_ folder: TemporaryFolder) throws -> Int {
   #expect(try found(folder) == 3)
 }
 
+/// A consumer deletes the files of a replaced log while a gateway compares them with the floor.
+@Test func theFloorIsReadWhileFilesDisappear() throws {
+  let folder = TemporaryFolder()
+  do {
+    let writer = try PartitionFile.claim(.timeline, of: partition, counts: one, log: 0..<0, in: folder.path, rebuild: false)
+    #expect(try writer.apply([post(0)]) == .applied)
+  }
+  let floor = TimelineFloor(in: folder.path)
+  #expect(try floor.positions { _ in true } == [partition: 1])
+  let timeline = SinkDirectory(folder.path, .timeline)
+  let file = timeline.file(partition, generation: try #require(timeline.generations()[partition]?.first))
+  let isDone = Atomic(false)
+  defer { isDone.store(true, ordering: .relaxed) }
+  Thread.detachNewThread {
+    while !isDone.load(ordering: .relaxed) {
+      rename(file, file + "-gone")
+      usleep(100)
+      rename(file + "-gone", file)
+      usleep(300)
+    }
+  }
+  for _ in 0..<2000 { #expect(try floor.positions { _ in true }[partition] ?? 1 == 1) }
+}
+
 @Test func anOutdatedLogEndStartsNoRebuild() throws {
   let folder = TemporaryFolder()
   #expect(try claim(folder, log: 0..<0).apply([post(0), post(1)]) == .applied)

@@ -14,7 +14,7 @@ struct ProcessCare: Sendable {
   /// The service's directories, outermost first. No process starts or shuts down cleanly once one is gone.
   var directories: [DirectoryHandle] = []
 
-  var directoryError: ClusterError? { directories.lazy.compactMap(\.error).first }
+  var directoryError: ClusterError? { directories.compactMap(\.error).first }
 }
 
 /// Keeps a program running on this machine. It can be killed, paused and shut down cleanly, and is restarted if it

@@ -69,7 +69,7 @@ public final class Supervisor: Sendable {
   private func stopIfDirectoryIsGone() async -> ClusterError? {
     while (try? await Task.sleep(for: .milliseconds(100))) != nil {
       let services = steps.prefix(1).map(\.service) + state.withLock { $0.servers.dropFirst().map(\.service) }
-      guard let error = services.lazy.compactMap(\.directoryError).first else { continue }
+      guard let error = services.compactMap(\.directoryError).first else { continue }
       requestStop.yield()
       return error
     }
