@@ -413,7 +413,8 @@ def test_the_platforms_erasure_reaches_the_bucket(buckets, start_cluster, tmp_pa
 
 
 def test_erasure_refuses_or_warns_if_the_backup_does_not_get_the_archive(buckets, start_cluster):
-    cluster = start_cluster(brokers=1, platform=True, properties=next(buckets).properties() + QUICK)
+    bucket = next(buckets)
+    cluster = start_cluster(brokers=1, platform=True, properties=bucket.properties() + QUICK)
     machine = Machine(cluster.directory, cluster.ports.gateway, cluster.bootstrap, "")
 
     def erase():
@@ -433,9 +434,10 @@ def test_erasure_refuses_or_warns_if_the_backup_does_not_get_the_archive(buckets
     cluster.up()
     assert "the S3 backup is disabled" in erase().error
     check = run(PROGRAM, "restore", "--check", "--data-dir", cluster.directory)
-    assert check.code == 1 and "the backup is disabled, and has lost records" in check.error
+    assert check.code == 1 and "has not caught up since it was disabled" in check.error
     assert re.search(r"is there, except:\n(.*\n)*  user-actions-\d+: offsets \d+ to \d+ were deleted", check.text)
     cluster.down()
+    assert any(key.endswith("/backup-disabled-at") for key in bucket.objects())
     cluster.properties[-1] = QUICK[0]
     cluster.up()
     until(lambda: run(PROGRAM, "restore", "--check", "--data-dir", cluster.directory).code == 0, 60, "it is complete")

@@ -22,6 +22,24 @@ private let lostMiddle = ["posts-0: offsets 1 to 1 are missing or damaged"]
     #expect(try old.restoredOffsets("posts") == [0, 2])
   }
 
+  @Test(arguments: [true, false]) func deletionsOfADisabledBackupAreNamedUntilAllHasCaughtUp(
+    catalogIsLast: Bool
+  ) throws {
+    try old.addTopic("posts")
+    try old.addTopic("archive")
+    old.now += day
+    _ = old.bucket.perform(.put(old.layout.backupDisabledAt, Array("\(old.now)".utf8)))
+    try old.changeManifest(of: "posts") { $0.advanceStart(to: Offset(2)) }
+    let deleted = ["posts-0: offsets 0 to 1 were deleted"]
+    #expect(try old.restoration().check().exceptions == deleted)
+
+    old.now += day
+    try old.report(catalogIsLast ? ["posts", "archive"] : ["posts"], catalog: !catalogIsLast)
+    #expect(try old.restoration().check().exceptions == deleted)
+    try old.report(["archive"], catalog: true)
+    #expect(try old.restoration().check().exceptions == [])
+  }
+
   @Test func aCheckReadsTieredRecordsAndWritesNothing() throws {
     try old.addTopic("posts", tiered)
     old.damage("posts", at: 1)

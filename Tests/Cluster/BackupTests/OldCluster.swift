@@ -142,6 +142,17 @@ final class OldCluster: ObjectStore, @unchecked Sendable {
     _ = bucket.perform(.put("old/reports/1", report.encoded))
   }
 
+  /// A round in which only these topics, and perhaps the catalog, reach the present.
+  func report(_ topics: [String], catalog: Bool) throws {
+    for topic in topics {
+      let stored = try bucket.perform(.get(manifestKey(topic))).get().bytes
+      let manifest = try Manifest(stored, of: partition(of: topic))
+      report.reached[manifest.id] = Uploader.Goal(manifest.start..<manifest.end, at: now)
+    }
+    if catalog { report.reached[BackupReport.catalog] = Uploader.Goal(.zero..<Offset(100), at: now) }
+    writeReport()
+  }
+
   /// Changes a manifest after the last backup.
   func changeManifest(of topic: String, _ change: (inout Manifest) -> Void) throws {
     var manifest = try #require(manifests[topic])

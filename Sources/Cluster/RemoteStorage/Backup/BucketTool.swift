@@ -3,6 +3,7 @@ import Machine
 import Metadata
 import Primitives
 import Redundancy
+import Settings
 import Tiering
 
 /// One cluster's objects, for commands. Each call blocks, and waits out a store that is busy or away.
@@ -90,6 +91,13 @@ struct BucketTool {
       files[broker.id] = StoredSettings(object.bytes)
     }
     return files
+  }
+
+  /// The last time at which a broker ran with the backup disabled: `max` if one still does, and `min` if none ever has.
+  func backupDisabledAt(files: some Sequence<StoredSettings>) throws(ObjectFailure) -> Int64 {
+    let intervals: [String] = files.compactMap { $0.values[Setting.streamsocialBackupIntervalMs.name] }
+    if intervals.compactMap({ Int64($0) }).contains(where: { $0 <= 0 }) { return .max }
+    return try get(layout.backupDisabledAt).flatMap { Int64(String(decoding: $0.bytes, as: UTF8.self)) } ?? .min
   }
 }
 

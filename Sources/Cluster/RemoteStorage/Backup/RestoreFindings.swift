@@ -12,8 +12,8 @@ package struct RestoreFindings: Equatable, Sendable {
     package var completeAt: Int64?
     /// Offsets whose objects are missing or damaged.
     package var lost: [Range<Offset>] = []
-    /// Offsets that the cluster has deleted, also in the bucket, while the backup was disabled. A copy of
-    /// them, such as an erasure's archive, is not in the backup.
+    /// Offsets that the cluster has deleted, also in the bucket, perhaps while the backup was disabled. A copy of
+    /// them, such as an erasure's archive, may not be in the backup.
     package var deletedLater: Range<Offset>?
     /// The keys of the missing or damaged objects. A manifest among them was made again from its pieces.
     package var badObjects: [String] = []
@@ -75,7 +75,7 @@ package struct RestoreFindings: Equatable, Sendable {
         lines.append("\(partition.name): offsets \(range.lowerBound) to \(range.upperBound - 1) are missing or damaged")
       }
       if let range = partition.deletedLater {
-        lines.append("\(partition.name): offsets \(range.lowerBound) to \(range.upperBound - 1) were deleted since")
+        lines.append("\(partition.name): offsets \(range.lowerBound) to \(range.upperBound - 1) were deleted")
       }
       guard partition.completeAt == nil else { continue }
       lines.append(

@@ -20,8 +20,10 @@ struct Survey {
   private(set) var hasNewLoss = false
   private let source: BucketTool
   private let report: BackupReport
-  /// Whether a broker last ran without a backup. It then still deletes records in the bucket, but adds none.
-  private let isBackupDisabled: Bool
+  /// When a broker last ran without a backup. It then still deletes records in the bucket, but adds none.
+  private let disabledAt: Int64
+  /// Whether the catalog or a partition has not caught up since then.
+  private var isBehind = false
 
   /// - Parameter target: the new cluster's place.
   init(of source: BucketTool, for target: BucketTool) throws {
@@ -31,8 +33,7 @@ struct Survey {
     guard let backup = try source.catalog() else { throw RestoreRefusal.noBackup(cluster: source.cluster) }
     self.backup = backup
     files = try source.files(of: backup.image)
-    let intervals: [String] = files.values.compactMap { $0.values[Setting.streamsocialBackupIntervalMs.name] }
-    isBackupDisabled = intervals.compactMap { Int64($0) }.contains { $0 <= 0 }
+    disabledAt = try source.backupDisabledAt(files: files.values)
     let owner = try target.get(target.layout.owner)?.bytes
     history = RestoredHistory(backup.catalog, backup.image, owner: owner, now: source.bench.now())
     findings = RestoreFindings(cluster: source.cluster, newCluster: target.cluster, restoredAt: source.bench.now())
@@ -42,6 +43,8 @@ struct Survey {
     findings.usesSpareCatalog = backup.isSpare
     findings.hasRights = !backup.image.security.acls.entries.isEmpty
     findings.dataLoss = try source.losses(of: backup.image)
+    let backedUp = backup.partitions.filter { isBackedUp($0.name.topic) }.map(\.id) + [BackupReport.catalog]
+    isBehind = backedUp.compactMap { report.reached[$0]?.at }.contains { $0 <= disabledAt }
     // An earlier restore has deleted the reports, and has changed the metadata.
     guard let earlier = backup.findings else { return }
     findings.restoredAt = max(findings.restoredAt, earlier.restoredAt.adding(clamping: 1))
@@ -104,8 +107,11 @@ struct Survey {
     if isBackedUp(partition.name.topic) { found.completeAt = reached?.at ?? earlier?.completeAt }
     found.lost = lost.union(earlier?.lost ?? []).sorted { $0.lowerBound < $1.lowerBound }
     found.deletedLater = earlier?.deletedLater
-    if isBackupDisabled, let deleted = reached?.range.clamped(to: .zero..<(stored?.start ?? .zero)), !deleted.isEmpty {
-      found.deletedLater = deleted
+    if isBehind, let reached {
+      var deleted: Range<Offset> = .zero..<(stored?.start ?? .zero)
+      // A newer report no longer shows which of these the backup had before.
+      if reached.at <= disabledAt { deleted = reached.range.clamped(to: deleted) }
+      if !deleted.isEmpty { found.deletedLater = deleted }
     }
     found.badObjects = result.badObjects
     findings.partitions.append(found)

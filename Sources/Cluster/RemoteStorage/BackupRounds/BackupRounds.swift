@@ -85,7 +85,7 @@ package final class BackupRounds {
       settings = SettingsKeeper()
       catalog.renewSoon()
     }
-    settings.store(data.cluster, in: tiers.bucket) { [self] failure in
+    settings.store(data.cluster, disabledAt: tiers.backsUp ? nil : moment, in: tiers.bucket) { [self] failure in
       if let failure { done(failure) } else { backUp(moment, done) }
     }
   }

@@ -9,14 +9,19 @@ import Tiering
 final class SettingsKeeper {
   private var isStored = false
 
-  func store(_ cluster: ClusterView, in bucket: Bucket, _ done: @escaping (ObjectFailure?) -> Void) {
+  /// - Parameter disabledAt: the time, if the backup is disabled. The note outlasts the settings that say so.
+  func store(_ cluster: ClusterView, disabledAt: Int64?, in bucket: Bucket, _ done: @escaping (ObjectFailure?) -> Void)
+  {
     guard !isStored, let broker = cluster.image.broker(cluster.nodeID), broker.incarnation == cluster.incarnation,
       let key = StoredSettings.key(of: broker, in: bucket.layout)
     else { return done(nil) }
-    bucket.send(.put(key, StoredSettings(file: cluster.fileValues).encoded)) { [self] result in
-      if case .failure(let failure) = result { return done(failure) }
-      isStored = true
-      done(nil)
+    let finish: (ObjectFailure?) -> Void = { [self] failure in
+      if failure == nil { isStored = true }
+      done(failure)
+    }
+    bucket.send(.put(key, StoredSettings(file: cluster.fileValues).encoded)) { result in
+      guard result.failure == nil, let disabledAt else { return finish(result.failure) }
+      bucket.send(.put(bucket.layout.backupDisabledAt, Array("\(disabledAt)".utf8))) { finish($0.failure) }
     }
   }
 }

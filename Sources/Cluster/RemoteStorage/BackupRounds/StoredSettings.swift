@@ -45,4 +45,6 @@ package struct StoredSettings: Equatable, Sendable {
 extension BucketLayout {
   /// The folder of the `StoredSettings`.
   package var settings: String { root + "settings/" }
+  /// The last time at which a broker ran with the backup disabled, in Unix milliseconds.
+  package var backupDisabledAt: String { root + "backup-disabled-at" }
 }

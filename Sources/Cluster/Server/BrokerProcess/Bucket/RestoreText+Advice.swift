@@ -51,8 +51,8 @@ extension RestoreText {
       return "the backup is damaged, but a restore loses no record by that. Nothing was changed."
     }
     if findings.partitions.contains(where: { $0.deletedLater != nil }) {
-      return "the backup is disabled, and has lost records that the cluster has deleted since. Nothing was changed. "
-        + "To bring it up to date, enable streamsocial.backup.interval.ms again."
+      return "the backup has not caught up since it was disabled, and lacks deleted records. Nothing was changed. "
+        + "Enable streamsocial.backup.interval.ms, and watch the backup's lag: \(clusterCommand("status"))"
     }
     guard findings.completeAt == nil || !findings.unfinishedPartitions.isEmpty else { return nil }
     return "the backup is not known to be complete. Nothing was changed. A new topic needs one backup interval. "
