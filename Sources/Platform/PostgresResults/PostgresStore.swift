@@ -193,13 +193,13 @@ extension PostgresStore: ResultStore {
     return cache
   }
 
-  package func asides(of sink: Sink, only partitions: Set<PartitionName>?, limit: Int) throws(DatabaseError)
-    -> [SocialReader.Aside]
+  package func asides(_ kind: AsideKind, of sink: Sink, only partitions: Set<PartitionName>?, limit: Int)
+    throws(DatabaseError) -> [SocialReader.Aside]
   {
     guard let generation = try current(sink) else { return [] }
     let numbers = PartitionNumbers(generation.counts)
     return try Tables(store: self, generation: generation).all(
-      "SELECT offset, reason, value FROM aside WHERE partition = ?1 ORDER BY offset DESC LIMIT ?2",
+      "SELECT offset, reason, value FROM aside WHERE partition = ?1 AND \(kind.condition) ORDER BY offset DESC LIMIT ?2",
       each: partitions?.sorted() ?? numbers.names, { [numbers.number(of: $0), limit] },
       read: { SocialReader.Aside($0, $1) })
   }

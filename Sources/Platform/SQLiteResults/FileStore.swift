@@ -78,13 +78,14 @@ package final class FileStore: ResultStore {
     }
   }
 
-  package func asides(of sink: Sink, only partitions: Set<PartitionName>?, limit: Int) throws(DatabaseError)
-    -> [SocialReader.Aside]
+  package func asides(_ kind: AsideKind, of sink: Sink, only partitions: Set<PartitionName>?, limit: Int)
+    throws(DatabaseError) -> [SocialReader.Aside]
   {
     try files(sink, only: partitions) { files throws(DatabaseError) in
       var asides: [SocialReader.Aside] = []
       for file in files {
-        let rows = try file.statement("SELECT offset, reason, value FROM aside ORDER BY offset DESC LIMIT ?")
+        let rows = try file.statement(
+          "SELECT offset, reason, value FROM aside WHERE \(kind.condition) ORDER BY offset DESC LIMIT ?")
         rows.bind(1, Int64(limit))
         asides += try rows.all { SocialReader.Aside(file.partition, $0) }
       }

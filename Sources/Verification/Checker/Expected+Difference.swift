@@ -41,6 +41,8 @@ extension Expected {
     }
     found["look"]?.formIntersection(wanted["look"] ?? [])
     found["aside"] = found["aside"].map { rows in Set(rows.map { Self.columns($0, 1...1) }) }
+    // Misplaced events and other records do not evict each other, so older ones may stay.
+    found["aside"]?.subtract(asides.dropLast(10_000).map { "\($0)" })
     found["unknown"] = found["unknown"].map { rows in
       Set(rows.map { "\(Self.columns($0, 0...0))|\(Self.columns($0, 2...2))" })
     }

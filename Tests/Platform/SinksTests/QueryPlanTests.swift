@@ -53,7 +53,7 @@ private final class RecordingStore: ResultStore {
   // No page below needs these.
   var description: String { store.description }
   func progress(of sink: Sink, only partitions: Set<PartitionName>?) -> [PartitionName: SocialReader.Progress] { [:] }
-  func asides(of sink: Sink, only partitions: Set<PartitionName>?, limit: Int) -> [SocialReader.Aside] { [] }
+  func asides(_: AsideKind, of: Sink, only: Set<PartitionName>?, limit: Int) -> [SocialReader.Aside] { [] }
   func errors(of sink: Sink) -> SinkErrors { store.errors(of: sink) }
   func rebuild(_ sink: Sink) -> Int { 0 }
   func skip(_ sink: Sink, _ partition: PartitionName) -> Int64? { nil }

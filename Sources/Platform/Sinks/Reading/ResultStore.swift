@@ -11,8 +11,8 @@ package protocol ResultStore: Sendable {
     throws(DatabaseError) -> Result
   func progress(of sink: Sink, only partitions: Set<PartitionName>?) throws(DatabaseError)
     -> [PartitionName: SocialReader.Progress]
-  func asides(of sink: Sink, only partitions: Set<PartitionName>?, limit: Int) throws(DatabaseError)
-    -> [SocialReader.Aside]
+  func asides(_ kind: AsideKind, of sink: Sink, only partitions: Set<PartitionName>?, limit: Int)
+    throws(DatabaseError) -> [SocialReader.Aside]
   func errors(of sink: Sink) -> SinkErrors
   func rebuild(_ sink: Sink) throws(DatabaseError) -> Int
   func skip(_ sink: Sink, _ partition: PartitionName) throws(DatabaseError) -> Int64?

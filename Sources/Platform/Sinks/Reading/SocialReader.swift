@@ -71,7 +71,7 @@ public final class SocialReader: Sendable {
   public func asides(of sink: Sink, only partitions: Set<PartitionName>? = nil, limit: Int) throws(DatabaseError)
     -> [Aside]
   {
-    try store.asides(of: sink, only: partitions, limit: limit)
+    try store.asides(.any, of: sink, only: partitions, limit: limit)
   }
 
   /// The errors of all processes of a sink.

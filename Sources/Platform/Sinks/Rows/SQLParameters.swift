@@ -50,7 +50,9 @@ extension SQLParameters {
 
   /// Sets a row of `aside`. `number` counts the records of the partition that were quarantined before.
   package func bind(aside record: LogRecord, _ reason: String, number: Int64) {
-    bind(1, number % CommonLimits.asideCount)
+    // Other records must not evict the evidence of misplaced events.
+    let firstSlot: Int64 = reason.hasPrefix(AsideKind.misplacedPrefix) ? CommonLimits.asideCount : 0
+    bind(1, firstSlot + number % CommonLimits.asideCount)
     bind(2, record.offset)
     bind(3, reason)
     record.value.prefix(CommonLimits.asideBytes).withUnsafeBytes { bind(4, $0) }

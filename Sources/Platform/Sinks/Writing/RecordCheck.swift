@@ -79,7 +79,7 @@ package struct RecordCheck {
       return .aside("id: its time is more than 7 days before the record's")
     }
     let place = PartitionName(event.topic, event.partition(counts))
-    return place == partition ? .event(event) : .aside("belongs to \(place)")
+    return place == partition ? .event(event) : .aside("\(AsideKind.misplacedPrefix)\(place)")
   }
 }
 
@@ -104,7 +104,8 @@ package protocol CommonTables: AnyObject {
 package enum CommonLimits {
   /// How long the ids of applied events are kept, by the log's clock: as long as a copy can arrive.
   package static let memory = Event.longestDelay + 2 * RecordCheck.clockTolerance
-  /// For each partition: the number of records in `aside`, the size of each, and the number of unknown types.
+  /// For each partition: the number of records in `aside` (misplaced events have their own slots), the size of each, and
+  /// the number of unknown types.
   package static let asideCount: Int64 = 10_000
   package static let asideBytes = 4096
   package static let unknownCount: Int64 = 1000
