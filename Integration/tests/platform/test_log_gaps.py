@@ -3,6 +3,7 @@
 import contextlib
 import json
 import os
+import re
 import shutil
 import signal
 import socket
@@ -16,8 +17,9 @@ from confluent_kafka.admin import AdminClient, AlterConfigOpType, ConfigEntry, C
 from support.api import API
 from support.paths import PROGRAM
 from support.platform.disk_search import places
-from support.platform.gateway import post
+from support.platform.gateway import new_id, post
 from support.ports import free_port
+from support.protocol.frames import crc32c
 from support.services.postgres import Machine, Postgres, address
 from support.waiting import until
 
@@ -149,9 +151,14 @@ class Site:
 
 
 @pytest.fixture
-def site(request, start_cluster, tmp_path):
+def partitions():
+    return 1
+
+
+@pytest.fixture
+def site(request, partitions, start_cluster, tmp_path):
     broker = start_cluster(brokers=1, properties=["log.retention.check.interval.ms=500"])
-    broker.create_topic("user-actions", 1, 1, [("retention.ms", "-1")])
+    broker.create_topic("user-actions", partitions, 1, [("retention.ms", "-1")])
     with contextlib.ExitStack() as stack:
         uses_postgres = getattr(request, "param", None) == "postgres"
         server = stack.enter_context(contextlib.closing(Postgres(free_port()))) if uses_postgres else None
@@ -500,6 +507,7 @@ def test_erasure_continues_after_the_loss_of_its_archive_is_accepted(site):
     until(lambda: "Erasure and exports fail" in site.machine.command(*status).text, 60, "status warns")
     assert "does not have them" in json.loads(site.machine.command(*status, "-o", "json").text)["erasure"]["trouble"]
     assert "refusals.md" in site.erasure_refusal()
+    assert "archive-missing" in site.machine.command(*status, "-o", "json").text
 
     site.delete_records(site.start() + 1)
     assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == ["user-actions-0"]
@@ -656,24 +664,92 @@ def test_erasure_keeps_the_archive_of_a_topic_that_was_created_again(site, is_tr
     assert not places(["quincelane"], site.broker.directory)
 
 
-@pytest.mark.parametrize("is_truncated", [False, True])
-def test_a_restored_topic_keeps_its_gap(site, is_truncated, tmp_path):
+def convert_to_release_0_5(saved):
+    head, *records, _ = saved.read_bytes().splitlines()
+    fields = json.loads(head)
+    del fields["truncated_partitions"]
+    lines = [json.dumps(fields).encode(), *records]
+    saved.write_bytes(b"\n".join([*lines, b'{"crc32c": %d}\n' % crc32c(b"".join(lines))]))
+
+
+@pytest.mark.parametrize("is_old_file", [False, True])
+@pytest.mark.parametrize("lose", [None, Site.truncate, Site.compact])
+def test_a_restored_topic_keeps_its_gap(site, lose, is_old_file, tmp_path):
     site.block()
-    if is_truncated:
-        site.truncate()
+    if lose:
+        lose(site)
     site.apply(post(2, "sun"))
     site.machine.down()
     site.machine.ok("topics", "save", "user-actions", tmp_path / "saved", "-b", site.broker.bootstrap)
+    if is_old_file:
+        convert_to_release_0_5(tmp_path / "saved")
     site.delete_topic()
     site.machine.ok("topics", "restore", "user-actions", tmp_path / "saved", "-b", site.broker.bootstrap)
     site.machine.up()
-    if is_truncated:
+    if lose:
         until(lambda: "To discard these permanently" in site.log(), 60, "the consumer keeps its views")
         assert site.texts() in (None, [])
         assert "--partial-log" in site.machine.command("rebuild", "timeline", "-b", site.broker.bootstrap).error
     else:
         assert is_export_complete(site.machine, 2)
         assert site.texts() == []
+
+
+@pytest.mark.parametrize("site", ["sqlite", "postgres"], indirect=True)
+def test_the_platform_does_not_create_a_deleted_log_again(site, tmp_path):
+    site.machine.down()
+    site.machine.ok("topics", "save", "user-actions", tmp_path / "saved", "-b", site.broker.bootstrap)
+    site.delete_topic()
+    refusal = site.machine.command("platform", "--detach", "-b", site.broker.bootstrap, "--gateway-port", free_port())
+    assert refusal.code != 0 and "may be their only copy" in refusal.error
+    assert "user-actions" not in site.admin.list_topics(timeout=30).topics
+    site.machine.ok("topics", "restore", "user-actions", tmp_path / "saved", "-b", site.broker.bootstrap)
+    site.machine.up()
+    until(lambda: site.texts() == ["rain"], 60, "the views have the post")
+
+
+def test_up_keeps_the_views_of_a_deleted_log_until_the_topic_is_created(start_cluster):
+    cluster = start_cluster(brokers=1, platform=True)
+    machine = Machine(cluster.directory, cluster.ports.gateway, cluster.bootstrap, "")
+    machine.gateway.post(post(2, "rain"))
+    machine.verify()
+    machine.ok("topics", "delete", "user-actions", "-b", cluster.bootstrap)
+    cluster.down()
+    refusal = machine.command("up", "--detach")
+    assert refusal.code != 0 and "may be their only copy" in refusal.error
+    assert places(["rain"], cluster.directory / "platform")
+    machine.ok(*re.search("`streamsocial (topics create .*)`", refusal.error)[1].split())
+    cluster.down()
+    cluster.up()
+    until(lambda: machine.gateway.ask("GET", "/v1/users/2/posts")[2].get("posts") == [], 90, "the views are empty")
+
+
+@pytest.mark.parametrize("evidence", ["journal", "views"])
+def test_an_export_is_incomplete_if_acls_hide_the_archive_of_an_erased_platform(start_cluster, evidence, tmp_path):
+    authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
+    cluster = start_cluster(brokers=1, properties=[authorizer, "allow.everyone.if.no.acl.found=true"])
+    cluster.create_topic("user-actions", 1, 1, [("retention.ms", "-1")])
+    site = Site(cluster, tmp_path / "machine", None)
+    denial = ["*", "all", "--topic", "user-actions-history"]
+    try:
+        site.machine.up()
+        site.machine.ok("acls", "deny", *denial, "-b", cluster.bootstrap)
+        site.delete_a_post()
+        assert is_export_complete(site.machine, 3)
+        site.machine.ok("acls", "remove", *denial, "-b", cluster.bootstrap)
+        site.erase()
+        site.machine.down()
+        site.recreate_topic()
+        if evidence == "journal":
+            shutil.rmtree(site.views)
+        else:
+            denial += ["--topic", "erasures"]
+        site.machine.ok("acls", "deny", *denial, "-b", cluster.bootstrap)
+        site.machine.up()
+        site.apply(post(3, "sun"))
+        assert not is_export_complete(site.machine, 3)
+    finally:
+        site.machine.down()
 
 
 def test_erasure_and_exports_report_events_that_added_partitions_have_misplaced(site):
@@ -694,6 +770,28 @@ def test_erasure_and_exports_report_events_that_added_partitions_have_misplaced(
     assert "is erased, except in the log and the views" in site.erase()
     status = ["status", "-b", site.broker.bootstrap]
     until(lambda: "Erasure does not see deletions" in site.machine.command(*status).text, 90, "status names them")
+
+
+@pytest.mark.parametrize("partitions", [2])
+@pytest.mark.parametrize("site", ["sqlite", "postgres"], indirect=True)
+def test_other_quarantined_records_do_not_hide_a_misplaced_event(site):
+    event = json.dumps({"id": new_id(), "type": "post", "user_id": 2, "text": "astray"}).encode()
+    producer = confluent_kafka.Producer({"bootstrap.servers": site.broker.bootstrap})
+
+    def produce(values):
+        for partition in range(2):
+            for value in values:
+                producer.produce("user-actions", value, partition=partition)
+        assert producer.flush(60) == 0
+        site.machine.verify()
+
+    produce([b"no event"] * 1001)
+    assert is_export_complete(site.machine, 2)
+    produce([event])
+    exports = [is_export_complete(site.machine, user) for user in range(2, 6)]
+    assert not exports[0] and any(exports)
+    produce([b"no event"] * 10_001)
+    assert not is_export_complete(site.machine, 2)
 
 
 def test_a_forged_gap_header_cannot_control_the_terminal(site):

@@ -39,7 +39,7 @@ package struct ExportScan {
       for partition in job.records.partitions {
         let log = try EventLog(partition, in: logs)
         let end = max(log.start, try logs.offset(of: .events(partition), at: .stable))
-        if partition == job.records.own { job.records.isComplete = try hasNoKnownLoss(log) }
+        if partition == job.records.own { try findLosses(of: log, for: &job.records) }
         guard log.first < end else { continue }
         job.unread[partition] = RangeSet(log.first..<end)
         if cursors[partition] == nil { cursors[partition] = (log, log.first) }
@@ -50,12 +50,19 @@ package struct ExportScan {
     jobs[user] = job
   }
 
+  private func findLosses(of log: EventLog, for records: inout UserRecords) throws {
+    records.isComplete = try hasNoKnownLoss(log)
+    guard records.isComplete, log.edition == nil else { return }
+    let isOrphaned: Bool? = try logs.isArchiveOrphaned(for: log.partition)
+    records.isComplete = try !(isOrphaned ?? logs.showsAnErasure())
+    records.isArchiveHidden = isOrphaned == nil
+  }
+
   private func hasNoKnownLoss(_ log: EventLog) throws -> Bool {
     guard log.isWhole else { return false }
     if try logs.partitionsWithReportedLoss(among: counts[.userActions]).contains(log.partition) { return false }
     // The archive need not have the probe with a `SourceGap`.
-    if log.edition != nil { return try Journal(in: logs).sourceGaps.isEmpty }
-    return try !logs.hasOrphanedArchive(for: log.partition)
+    return try log.edition == nil || Journal(in: logs).sourceGaps.isEmpty
   }
 
   /// The next step returns a failure for this user.

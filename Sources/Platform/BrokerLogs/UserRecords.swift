@@ -17,6 +17,8 @@ package struct UserRecords: Sendable {
   private(set) var bytes = 0
   /// False if `user-actions` has lost records.
   package internal(set) var isComplete = true
+  /// Whether the ACLs hide the archive. After an erasure, it may have events that the log does not lead to.
+  package internal(set) var isArchiveHidden = false
 
   init(of user: UserID, counts: PartitionCounts) {
     self.user = user

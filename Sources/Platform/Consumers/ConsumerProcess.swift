@@ -70,13 +70,14 @@ public struct ConsumerProcess: Sendable {
   private func serve(say: @escaping @Sendable (String) -> Void, until isStopped: @escaping @Sendable () -> Bool)
     async throws(ConsumerError)
   {
+    let place = database.map(ResultPlace.database) ?? .files(directory)
+    if createsTopics { try await DeletedLog.check(for: place, on: bootstrapServers) }
     let counts = try await PlatformTopics.counts(on: bootstrapServers, creating: createsTopics)
     do throws(SinkError) { try sink.prepare(directory, for: database == nil ? counts : nil) } catch { throw .results(error) }
     let platform = PlatformIdentity(directory: directory)
     let notes = sink == .timeline && instance == 1 ? startUpdatingNotes(say: say) : nil
     defer { notes?.cancel() }
     let mark = InstanceMark(sink, instance: instance, in: directory)
-    let place = database.map(ResultPlace.database) ?? .files(directory)
     let training = sink == .recommendations ? ModelTraining(place, say: say) : nil
     if let database {
       let name = platform.name + (instance == 1 ? "" : "-\(instance)")

@@ -65,7 +65,6 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
     name == "cleanup.policy" && value.lowercased().contains("compact")
   }
 
-  /// Transactions' markers and aborted records are batches, too. So only compaction leaves an offset without a record.
   private static func loss(in partition: PartitionName, _ reader: inout TopicReader, _ histories: Histories)
     async throws -> LogLoss?
   {
@@ -81,22 +80,36 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
     if partition.topic == .userActions, start == 0, try await histories.hasOrphanedArchive(for: partition) {
       return .orphanedArchive(partition)
     }
-    var next = start
-    while next < end {
-      let headers = try headers(in: await reader.read(partition.partition, from: next, maxBytes: 4 << 20).batches)
-      guard let first = headers.first else { return .compacted(partition) }
-      if next == start, since == nil, first.baseTimestamp > oldestNeeded { return .cut(partition) }
+    guard start < end else { return nil }
+    if since == nil, let first = try await headers(from: start, in: partition.partition, &reader).first,
+      first.baseTimestamp > oldestNeeded
+    {
+      return .cut(partition)
+    }
+    return try await hasHoles(start..<end, in: partition.partition, &reader) ? .compacted(partition) : nil
+  }
+
+  /// Transactions' markers and aborted records are batches, too. So only compaction leaves an offset without a record.
+  package static func hasHoles(_ offsets: Range<Int64>, in partition: Int32, _ reader: inout TopicReader) async throws
+    -> Bool
+  {
+    var next: Int64 = offsets.lowerBound
+    while next < offsets.upperBound {
+      let headers: [RecordBatchHeader] = try await headers(from: next, in: partition, &reader)
+      if headers.isEmpty { return true }
       for header in headers {
         let hasNext = header.baseOffset.rawValue <= next && next < header.nextOffset.rawValue
-        guard hasNext, header.recordCount > header.lastOffsetDelta else { return .compacted(partition) }
+        guard hasNext, header.recordCount > header.lastOffsetDelta else { return true }
         next = header.nextOffset.rawValue
       }
     }
-    return nil
+    return false
   }
 
-  private static func headers(in bytes: [UInt8]) throws -> [RecordBatchHeader] {
-    try bytes.withUnsafeBytes { bytes in
+  private static func headers(from offset: Int64, in partition: Int32, _ reader: inout TopicReader) async throws
+    -> [RecordBatchHeader]
+  {
+    try await reader.read(partition, from: offset, maxBytes: 4 << 20).batches.withUnsafeBytes { bytes in
       var batches = RecordBatchSequence(bytes)
       var headers: [RecordBatchHeader] = []
       while let (header, _) = try batches.next() { headers.append(header) }

@@ -7,6 +7,7 @@ import JSON
 import KafkaClient
 import Machine
 import Primitives
+import Results
 import Sinks
 import Social
 
@@ -96,17 +97,18 @@ final class UserCopies: @unchecked Sendable {
   private func response(for user: UserID, _ records: Result<UserRecords, any Error>, _ log: LogState) -> HTTPResponse {
     do {
       let found = try records.get()
+      let hasAllRecords: Bool = try found.isComplete && (!found.isArchiveHidden || reader.place.lastCleaning().isEmpty)
       let lag = try resultLag(behind: log)
       let isCurrent: Bool = lag.map { $0 < Int64(ProbeCore.staleAfter) * 1000 } ?? false
       let misplaced: [PartitionName] = try reader.partitionsWithMisplacedEvents(among: counts[.userActions])
-      let isComplete: Bool = found.isComplete && isCurrent && !misplaced.contains(found.own)
+      let isComplete: Bool = hasAllRecords && isCurrent && !misplaced.contains(found.own)
       let head: JSON = [
         "export_of": user.json, "time": WallClock.milliseconds.json, "complete": isComplete.json,
         "behind_ms": lag.json,
       ]
       var body = Array(head.text().utf8) + [10]
       for value in try found.values() { body += Self.line(value) }
-      body += try answers(about: user, withPosts: !found.isComplete)
+      body += try answers(about: user, withPosts: !hasAllRecords)
       return HTTPResponse(headers: Self.headers, body: body)
     } catch is ExportScan.OutOfMemory {
       return Refusal.busy("too many large exports are in progress").response

@@ -63,6 +63,7 @@ enum GatewayCommand {
     let server = try GatewayServer(
       options,
       topics: {
+        if createsTopics { try await DeletedLog.check(for: results, on: servers) }
         let counts = try await PlatformTopics.counts(on: servers, creating: createsTopics)
         try await oldConsumers.requireNone()
         return counts

@@ -7,6 +7,7 @@ struct PlatformProblem: Equatable {
     case writesFailing = "writes-failing"
     case resultsStale = "results-stale"
     case setAside = "events-set-aside"
+    case archiveMissing = "archive-missing"
   }
 
   var kind: Kind
@@ -20,7 +21,7 @@ struct PlatformProblem: Equatable {
   var next: NextCommand?
 
   /// Whether users cannot write, at least through one gateway.
-  var stopsWrites: Bool { kind != .resultsStale && kind != .setAside }
+  var stopsWrites: Bool { ![.resultsStale, .setAside, .archiveMissing].contains(kind) }
 
   /// The next command as the action of an alert.
   var action: String { next.map { "this \($0.reason): `\($0.command)`" } ?? "" }
@@ -35,6 +36,7 @@ struct PlatformProblem: Equatable {
     return gateways.compactMap { of($0, among: platform.gateways, commands, servers) }
       + (model.consumers ?? []).compactMap { of($0, commands) }
       + [platform.setAside].compactMap { $0.map { of($0, commands, servers) } }
+      + (platform.erasure?.trouble == nil || standsBy ? [] : [missingArchive(commands, servers)])
   }
 
   // MARK: - Gateways
@@ -124,6 +126,16 @@ struct PlatformProblem: Equatable {
       next: NextCommand(
         command: commands.asking(servers, words),
         reason: "shows the last one; correct its producer, or send such events through the gateway"))
+  }
+
+  private static func missingArchive(_ commands: LocalCommands, _ servers: String) -> PlatformProblem {
+    PlatformProblem(
+      kind: .archiveMissing, severity: .warning, word: .degraded,
+      text: "erasure and exports fail, because the archive of old events is missing",
+      headline: "The archive of old events is missing.",
+      next: NextCommand(
+        command: commands.asking(servers, "topics list"),
+        reason: "shows whether the archive topic exists; see docs/guides/refusals.md#the-platform"))
   }
 
   // MARK: - Commands

@@ -13,8 +13,9 @@ struct SavedTopic {
   var settings: [String: String]
   /// The values that the topic took from its cluster.
   var defaults: [String: String]
-  /// The partitions that no longer had their first records. Empty if release 0.5 has written the file.
-  var truncated: [Int32] = []
+  /// The partitions that no longer had their first records. For `user-actions`, also those that lacked later ones. Nil
+  /// if release 0.5 has written the file.
+  var truncated: [Int32]?
 
   init(_ topic: TopicDescription, _ all: [TopicSetting]) {
     name = topic.name
@@ -41,7 +42,7 @@ struct SavedTopic {
     replicationFactor = Int16(clamping: factor)
     settings = Dictionary(own) { $1 }.compactMapValues(\.string)
     defaults = Dictionary(inherited) { $1 }.compactMapValues(\.string)
-    truncated = json["truncated_partitions"]?.array?.compactMap(\.integer).map(Int32.init(clamping:)) ?? []
+    truncated = json["truncated_partitions"]?.array?.compactMap(\.integer).map(Int32.init(clamping:))
   }
 
   var text: String {
@@ -51,7 +52,7 @@ struct SavedTopic {
     let json: JSON = [
       "saved_topic": .string(name), "partitions": .integer(Int(partitions)),
       "replication_factor": .integer(Int(replicationFactor)), "settings": object(settings),
-      "defaults": object(defaults), "truncated_partitions": .array(truncated.map { .integer(Int($0)) }),
+      "defaults": object(defaults), "truncated_partitions": .array((truncated ?? []).map { .integer(Int($0)) }),
     ]
     return json.text()
   }

@@ -16,7 +16,7 @@ struct TopicRestore {
     "restore", summary: "Create a topic from a file written by `topics save`",
     discussion: """
       Checks the whole file first. The new topic gets the saved partitions and settings, and each record keeps its
-      partition, order, timestamp and headers. Offsets start from 0, or from 1 where user-actions had lost its first
+      partition, order, timestamp and headers. Offsets start from 0, or from 1 where user-actions had lost
       records. If the saved retention would delete records at once, the command fails, unless you choose the retention
       with --config.
       """,
@@ -47,13 +47,18 @@ struct TopicRestore {
     /// The partitions that begin with an erasure's marker.
     var erased: Set<Int32> = []
 
-    mutating func add(_ record: TopicWriter.Record) {
+    /// The partitions whose saved offsets skip a number. Transaction markers do so too, but the file does not show them.
+    var skipping: Set<Int32> = []
+    private var nextOffsets: [Int32: Int64] = [:]
+
+    mutating func add(_ record: TopicWriter.Record, at offset: Int64) {
       count += 1
       oldest = min(oldest, record.timestamp ?? .max)
       largestBytes = max(largestBytes, record.mostBytes)
       let partition: Int32 = record.partition ?? 0
       if bytesOfPartition[partition] == nil, EventLog.isRenumberedCut(at: 0, record.value) { erased.insert(partition) }
       bytesOfPartition[partition, default: 0] += record.mostBytes
+      if nextOffsets.updateValue(offset &+ 1, forKey: partition) ?? 0 != offset { skipping.insert(partition) }
     }
   }
 
@@ -64,7 +69,7 @@ struct TopicRestore {
     var (survey, progress) = (Survey(), ProgressLine())
     defer { progress.clear() }
     let saved = try await SavedTopic.read(path) { records in
-      for record in records { survey.add(TopicWriter.Record(record)) }
+      for record in records { survey.add(TopicWriter.Record(record), at: record.offset) }
       progress.show("checked \(TopicSave.records(survey.count))")
     }
     let (batchBytes, lastChanges) = try await create(saved, survey)
@@ -73,7 +78,8 @@ struct TopicRestore {
       var writer = try await SharedOptions.writer(arguments, codec: .none)
       writer.batchBytes = min(writer.batchBytes, batchBytes)
       if name.hasSuffix(SocialTopic.userActions.name) {
-        try await skipFirstOffset(of: saved.truncated.filter { !survey.erased.contains($0) }, &writer)
+        let withGaps: [Int32] = saved.truncated ?? survey.skipping.sorted()
+        try await skipFirstOffset(of: withGaps.filter { !survey.erased.contains($0) }, &writer)
       }
       _ = try await SavedTopic.read(path) { records in
         count += try await writer.write(records.map { TopicWriter.Record($0) }).count

@@ -2,6 +2,7 @@ import ClusterConnection
 import ClusterHost
 import ClusterQueries
 import CommandLineTool
+import Consumers
 import JSON
 import KafkaClient
 import Libc
@@ -76,9 +77,7 @@ enum TopicSave {
     let topic = reader.topic
     let admin = try await SharedOptions.connect(arguments)
     var saved = SavedTopic(topic, try await admin.settings(ofTopic: topic.name))
-    let places = topic.partitions.map { TopicPartition(topic.name, PartitionID($0.id)) }
-    let starts = try await admin.offsets(of: places, at: .earliest)
-    saved.truncated = places.filter { starts[$0] != 0 }.map(\.partition.rawValue).sorted()
+    saved.truncated = try await truncatedPartitions(arguments)
     try write([saved.text])
     try await reader.waitForTransactions(SharedOptions.patience(arguments))
     try await reader.run(take)
@@ -95,6 +94,21 @@ enum TopicSave {
     try write([seal.text])
     try file.sync()
     return (count, caveat(cut))
+  }
+
+  private static func truncatedPartitions(_ arguments: Arguments) async throws -> [Int32] {
+    var reader: TopicReader = try await SharedOptions.reader(arguments)
+    var found: [Int32] = []
+    for partition in reader.topic.partitions.map(\.id).sorted() {
+      var isTruncated: Bool = try await reader.offset(of: partition, at: .earliest) != 0
+      // That reads all records, and only the platform needs to know.
+      if !isTruncated, reader.topic.name.hasSuffix(SocialTopic.userActions.name) {
+        let end: Int64 = try await reader.offset(of: partition, at: .latest) ?? 0
+        isTruncated = try await LogLoss.hasHoles(0..<end, in: partition, &reader)
+      }
+      if isTruncated { found.append(partition) }
+    }
+    return found
   }
 
   /// Call it after the records were read, because a broker may detect corruption only then.

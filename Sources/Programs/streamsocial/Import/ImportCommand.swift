@@ -118,6 +118,7 @@ enum ImportCommand {
 
   private static func connect(_ arguments: Arguments, _ report: ImportReport) async throws -> ImportRun {
     let (results, servers) = (try SharedOptions.results(arguments), try SharedOptions.servers(arguments))
+    try await DeletedLog.check(for: results, on: servers)
     let counts = try await PlatformTopics.counts(on: servers, creating: true, new: results.newCounts)
     return ImportRun(
       writer: try await TopicWriter(

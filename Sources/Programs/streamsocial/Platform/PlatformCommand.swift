@@ -93,6 +93,7 @@ enum PlatformCommand {
   }
 
   private static func prepare(_ database: PostgresStore, on servers: String, acceptsPartialLog: Bool) async throws {
+    try await DeletedLog.check(for: .database(database), on: servers)
     let counts = try await PlatformTopics.counts(on: servers, creating: true, new: ResultPlace.database(database).newCounts)
     do throws(ConsumerError) {
       try await database.prepare(Sink.allCases, counts, on: servers, acceptsPartialLog: acceptsPartialLog)
@@ -121,10 +122,19 @@ enum PlatformCommand {
     let platform = try LocalPlatform(options) { url in await WorkerThread.run { hasStarted(url) } }
     let acceptsPartialLog: Bool = arguments[ResultOptions.partialLog]
     platform.beforeLaunch {
+      try await refuseDeletedLog(arguments, on: options.bootstrapServers)
       let gaps: AcceptedGaps? = acceptsPartialLog ? try await PlatformTopics.presentGaps(on: options.bootstrapServers) : nil
       try PartialLog.setForStart(gaps, in: options.directory.path)
     }
     return platform
+  }
+
+  /// The processes check it too, but only their logs would show the reason. They also report all other errors.
+  private static func refuseDeletedLog(_ arguments: Arguments, on servers: String) async throws {
+    guard let views = try? SharedOptions.results(arguments) else { return }
+    do throws(ConsumerError) { try await DeletedLog.check(for: views, on: servers) } catch {
+      if case .topicNotMade = error { throw error }
+    }
   }
 
   /// Whether the gateway accepts events, or stands by. Blocks the calling thread for a second at most.
