@@ -507,7 +507,7 @@ def test_erasure_continues_after_the_loss_of_its_archive_is_accepted(site):
     until(lambda: "Erasure and exports fail" in site.machine.command(*status).text, 60, "status warns")
     assert "does not have them" in json.loads(site.machine.command(*status, "-o", "json").text)["erasure"]["trouble"]
     assert "refusals.md" in site.erasure_refusal()
-    assert "archive-missing" in site.machine.command(*status, "-o", "json").text
+    assert json.loads(site.machine.command(*status, "-o", "json").text)["verdict"] == "degraded"
 
     site.delete_records(site.start() + 1)
     assert json.loads(site.erase("-o", "json"))["partitions_with_gaps"] == ["user-actions-0"]
