@@ -686,8 +686,11 @@ def test_a_restored_topic_keeps_its_gap(site, lose, is_old_file, tmp_path):
     site.delete_topic()
     site.machine.ok("topics", "restore", "user-actions", tmp_path / "saved", "-b", site.broker.bootstrap)
     site.machine.up()
-    if lose:
+    assert site.start() == (1 if lose else 0)
+    # If compaction has removed a single record, the later ones keep their offsets, and the consumer just continues.
+    if lose is Site.truncate:
         until(lambda: "To discard these permanently" in site.log(), 60, "the consumer keeps its views")
+    if lose:
         assert site.texts() in (None, [])
         assert "--partial-log" in site.machine.command("rebuild", "timeline", "-b", site.broker.bootstrap).error
     else:
