@@ -728,17 +728,20 @@ def test_up_keeps_the_views_of_a_deleted_log_until_the_topic_is_created(start_cl
 
 
 @pytest.mark.parametrize("evidence", ["journal", "views"])
-def test_an_export_is_incomplete_if_acls_hide_the_archive_of_an_erased_platform(start_cluster, evidence, tmp_path):
+def test_a_log_is_not_whole_if_acls_hide_the_archive_of_an_erased_platform(start_cluster, evidence, tmp_path):
     authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
     cluster = start_cluster(brokers=1, properties=[authorizer, "allow.everyone.if.no.acl.found=true"])
     cluster.create_topic("user-actions", 1, 1, [("retention.ms", "-1")])
     site = Site(cluster, tmp_path / "machine", None)
     denial = ["*", "all", "--topic", "user-actions-history"]
+    repartition = ["repartition", "--partitions", 2, "--once", "-b", cluster.bootstrap, "--to-prefix"]
     try:
         site.machine.up()
         site.machine.ok("acls", "deny", *denial, "-b", cluster.bootstrap)
         site.delete_a_post()
         assert is_export_complete(site.machine, 3)
+        copied = site.machine.command(*repartition, "v2.")
+        assert copied.code == 0 and "the copy lacks events" not in copied.error
         site.machine.ok("acls", "remove", *denial, "-b", cluster.bootstrap)
         site.erase()
         site.machine.down()
@@ -751,6 +754,11 @@ def test_an_export_is_incomplete_if_acls_hide_the_archive_of_an_erased_platform(
         site.machine.up()
         site.apply(post(3, "sun"))
         assert not is_export_complete(site.machine, 3)
+        if evidence == "journal":
+            for words in (["rebuild", "timeline", "-b", cluster.bootstrap], [*repartition, "v3."]):
+                refused = site.machine.command(*words)
+                assert refused.code != 0 and "deny Read on the archive user-actions-history-0" in refused.error
+            assert "the copy lacks events" in site.machine.command(*repartition, "v3.", "--partial-log").error
     finally:
         site.machine.down()
 

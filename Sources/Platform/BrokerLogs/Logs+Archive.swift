@@ -2,11 +2,18 @@ import Erasure
 import KafkaClient
 import Sinks
 
+/// Why an archive may have events that its log does not lead to.
+package enum ArchiveProblem: Sendable {
+  /// See `Edition.hasForeignCopies`.
+  case orphaned
+  /// An erasure has run, and the ACLs hide the archive. A platform that has never erased needs no ACL on it.
+  case hidden
+}
+
 extension Logs {
-  /// `Edition.hasForeignCopies` for a client that may not read the archive. A platform that has never erased needs no
-  /// ACL on it.
-  package func hasOrphanedArchive(for partition: PartitionName) throws -> Bool {
-    try isArchiveOrphaned(for: partition) == true
+  package func archiveProblem(of partition: PartitionName) throws -> ArchiveProblem? {
+    guard let isOrphaned = try isArchiveOrphaned(for: partition) else { return try showsAnErasure() ? .hidden : nil }
+    return isOrphaned ? .orphaned : nil
   }
 
   /// Nil if the ACLs hide the archive.

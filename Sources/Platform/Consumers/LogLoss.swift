@@ -14,12 +14,14 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
   case archivedGap(PartitionName)
   /// The archive has events that the log does not lead to, as after the topic was created again.
   case orphanedArchive(PartitionName)
+  case hiddenArchive(PartitionName)
   /// Nothing is missing yet, but the brokers may remove records at any moment.
   case compacting(SocialTopic)
 
   package var topic: SocialTopic {
     switch self {
-    case .cut(let partition), .compacted(let partition), .archivedGap(let partition), .orphanedArchive(let partition):
+    case .cut(let partition), .compacted(let partition), .archivedGap(let partition), .orphanedArchive(let partition),
+      .hiddenArchive(let partition):
       partition.topic
     case .compacting(let topic): topic
     }
@@ -32,6 +34,8 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
       "corruption or compaction has removed records from \(TopicPrefix.ofThisProcess)\(partition)"
     case .archivedGap(let partition): "the archive of \(TopicPrefix.ofThisProcess)\(partition) has a gap"
     case .orphanedArchive(let partition): "\(TopicPrefix.ofThisProcess)\(partition) does not match its archive"
+    case .hiddenArchive(let partition):
+      "the ACLs deny Read on the archive \(LogName.history(partition)), which may have events that the log lacks"
     case .compacting(let topic): "\(topic.nameInCluster) has cleanup.policy=compact, which removes events"
     }
   }
@@ -77,8 +81,8 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
     let since: Int64? = start > 0 ? beginning.edition?.completeSince : 0
     if let since, since > (partition.topic == .userActions ? 0 : oldestNeeded) { return .archivedGap(partition) }
     if since == nil, partition.topic == .userActions || start >= end { return .cut(partition) }
-    if partition.topic == .userActions, start == 0, try await histories.hasOrphanedArchive(for: partition) {
-      return .orphanedArchive(partition)
+    if partition.topic == .userActions, start == 0, let problem = try await histories.archiveProblem(of: partition) {
+      return problem == .hidden ? .hiddenArchive(partition) : .orphanedArchive(partition)
     }
     guard start < end else { return nil }
     if since == nil, let first = try await headers(from: start, in: partition.partition, &reader).first,

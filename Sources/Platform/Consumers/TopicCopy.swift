@@ -81,7 +81,7 @@ public struct TopicCopy {
     }
     guard topic == .userActions else { return }
     gaps = try await partitionsWithReportedLoss()
-    for number in sources.indices where try await histories.hasOrphanedArchive(for: name(number)) {
+    for number in sources.indices where try await histories.archiveProblem(of: name(number)) != nil {
       gaps.insert("\(original.name)-\(number)")
     }
   }
