@@ -101,6 +101,7 @@ private struct Search {
   private var checkpointIsDue = ContinuousClock.now
   private var hasCaughtUp = false
   private var misplaced: (exist: Bool, checkedUntil: ContinuousClock.Instant) = (false, .now)
+  private var archive: (missing: PartitionName?, checkedUntil: ContinuousClock.Instant) = (nil, .now)
 
   init(servers: String, counts: PartitionCounts, results: SocialReader, notes: any ErasureNotes) {
     self.servers = servers
@@ -129,6 +130,7 @@ private struct Search {
       cleanedUntil = present.erasedUntil ?? 0
       cleaningIsDue = .now + .seconds(30)
     }
+    if journal.erasedUntil != nil { try await requireArchive() }
     if let leftover, try await topic.offset(of: leftover.partition, at: .earliest) ?? 0 > leftover.offset {
       hasBegun = false
     }
@@ -172,6 +174,20 @@ private struct Search {
     return .init(
       oldest: [oldest, replacement].compactMap(\.self).min(), isInUse: journal != Journal(),
       hasMisplacedEvents: try await hasMisplacedEvents())
+  }
+
+  /// The search seldom reads the archive, so it would not notice its loss.
+  private mutating func requireArchive() async throws {
+    if archive.missing != nil || .now >= archive.checkedUntil {
+      archive.checkedUntil = .now + .seconds(30)
+      let names: [PartitionName] = (0..<counts[.userActions]).map { PartitionName(.userActions, $0) }
+      let missing: [PartitionName]? = try? await WorkerThread.run { [journals] in
+        try names.filter { try EventLog($0, in: journals).awaitsHistory }
+      }
+      // A failed check keeps the last result.
+      if let missing { archive.missing = missing.first }
+    }
+    if let name = archive.missing { throw ErasureError.historyMissing(name) }
   }
 
   private mutating func hasMisplacedEvents() async throws -> Bool {

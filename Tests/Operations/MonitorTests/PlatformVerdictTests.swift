@@ -55,6 +55,14 @@ import Testing
     #expect(PlatformProblem.all(in: model, health.commands).map(\.kind) == (isStandby ? [] : [.writesFailing]))
   }
 
+  @Test mutating func aStandbyNeedsTheArchiveAfterItsFirstCopy() {
+    var model = judge([Self.answer(#""erasure":{"oldest_deletion":1,"in_use":true,"trouble":"no archive"}"#)])
+    model.mirrors = [MirrorView(name: "east", source: "east-1:9092", state: "copying")]
+    #expect(PlatformProblem.all(in: model, health.commands).isEmpty)
+    model.mirrors = [MirrorView(name: "east", source: "east-1:9092", state: "following", completeUntil: 1)]
+    #expect(PlatformProblem.all(in: model, health.commands).map(\.kind) == [.archiveMissing])
+  }
+
   @Test mutating func staleResultsNameTheirConsumer() {
     let stale = Self.answer(#""results":[{"consumer":"timeline","behind_ms":12000,"stale":true,"readable":true}]"#)
     let remote = judge([stale])

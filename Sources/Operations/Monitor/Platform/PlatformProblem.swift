@@ -32,11 +32,13 @@ struct PlatformProblem: Equatable {
     let servers = model.servers
     // In a region that stands by, the brokers refuse the gateway's probe on purpose.
     let standsBy = model.mirrors?.contains(where: \.isCopying) == true
+    // The first copy may bring the log before its archive.
+    let awaitsCopy = model.mirrors?.contains { $0.isCopying && $0.completeUntil == nil } == true
     let gateways = platform.gateways.filter { !standsBy || $0.isStandby != true }
     return gateways.compactMap { of($0, among: platform.gateways, commands, servers) }
       + (model.consumers ?? []).compactMap { of($0, commands) }
       + [platform.setAside].compactMap { $0.map { of($0, commands, servers) } }
-      + (platform.erasure?.trouble == nil || standsBy ? [] : [missingArchive(commands, servers)])
+      + (platform.erasure?.trouble == nil || awaitsCopy ? [] : [missingArchive(commands, servers)])
   }
 
   // MARK: - Gateways
