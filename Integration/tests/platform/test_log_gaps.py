@@ -500,10 +500,11 @@ def test_erasure_continues_after_the_loss_of_its_archive_is_accepted(site):
     site.delete_a_post()
     site.erase()
     site.delete_archive()
+    status = ["status", "-b", site.broker.bootstrap]
+    until(lambda: "Erasure and exports fail" in site.machine.command(*status).text, 150, "a running gateway notices")
     site.apply({"type": "delete", "user_id": 4, "post_id": site.apply(post(4, "medlarway"))["post_id"]})
     site.machine.down()
     site.machine.up()
-    status = ["status", "-b", site.broker.bootstrap]
     until(lambda: "Erasure and exports fail" in site.machine.command(*status).text, 60, "status warns")
     assert "does not have them" in json.loads(site.machine.command(*status, "-o", "json").text)["erasure"]["trouble"]
     assert "refusals.md" in site.erasure_refusal()
@@ -727,7 +728,7 @@ def test_up_keeps_the_views_of_a_deleted_log_until_the_topic_is_created(start_cl
     until(lambda: machine.gateway.ask("GET", "/v1/users/2/posts")[2].get("posts") == [], 90, "the views are empty")
 
 
-@pytest.mark.parametrize("evidence", ["journal", "views"])
+@pytest.mark.parametrize("evidence", ["journal", "views", "none"])
 def test_a_log_is_not_whole_if_acls_hide_the_archive_of_an_erased_platform(start_cluster, evidence, tmp_path):
     authorizer = "authorizer.class.name=org.apache.kafka.metadata.authorizer.StandardAuthorizer"
     cluster = start_cluster(brokers=1, properties=[authorizer, "allow.everyone.if.no.acl.found=true"])
@@ -741,23 +742,27 @@ def test_a_log_is_not_whole_if_acls_hide_the_archive_of_an_erased_platform(start
         site.delete_a_post()
         assert is_export_complete(site.machine, 3)
         copied = site.machine.command(*repartition, "v2.")
-        assert copied.code == 0 and "the copy lacks events" not in copied.error
+        assert copied.code == 0 and "the copy lacks events" not in copied.error and "not checked" not in copied.error
         site.machine.ok("acls", "remove", *denial, "-b", cluster.bootstrap)
         site.erase()
         site.machine.down()
         site.recreate_topic()
-        if evidence == "journal":
+        if evidence != "views":
             shutil.rmtree(site.views)
-        else:
+        if evidence != "journal":
             denial += ["--topic", "erasures"]
         site.machine.ok("acls", "deny", *denial, "-b", cluster.bootstrap)
         site.machine.up()
         site.apply(post(3, "sun"))
         assert not is_export_complete(site.machine, 3)
+        for words in (["rebuild", "timeline", "-b", cluster.bootstrap], [*repartition, "v3."]):
+            answer = site.machine.command(*words)
+            if evidence == "journal":
+                assert answer.code != 0 and "deny Read on the archive user-actions-history-0" in answer.error
+                assert "Grant Read" in answer.error
+            else:
+                assert answer.code == 0 and "the archive was not checked" in answer.error
         if evidence == "journal":
-            for words in (["rebuild", "timeline", "-b", cluster.bootstrap], [*repartition, "v3."]):
-                refused = site.machine.command(*words)
-                assert refused.code != 0 and "deny Read on the archive user-actions-history-0" in refused.error
             assert "the copy lacks events" in site.machine.command(*repartition, "v3.", "--partial-log").error
     finally:
         site.machine.down()

@@ -53,9 +53,9 @@ package struct ExportScan {
   private func findLosses(of log: EventLog, for records: inout UserRecords) throws {
     records.isComplete = try hasNoKnownLoss(log)
     guard records.isComplete, log.edition == nil else { return }
-    let isOrphaned: Bool? = try logs.isArchiveOrphaned(for: log.partition)
-    records.isComplete = try !(isOrphaned ?? logs.showsAnErasure())
-    records.isArchiveHidden = isOrphaned == nil
+    let archive: ArchiveState = try logs.archiveState(of: log.partition)
+    records.isArchiveHidden = archive == .hidden(hasErased: false)
+    records.isComplete = archive == .matching || records.isArchiveHidden
   }
 
   private func hasNoKnownLoss(_ log: EventLog) throws -> Bool {

@@ -28,8 +28,8 @@ package final class Histories: @unchecked Sendable {
     }
   }
 
-  package func archiveProblem(of partition: PartitionName) async throws -> ArchiveProblem? {
-    try await WorkerThread.run { [self] in try logs.archiveProblem(of: partition) }
+  package func archiveState(of partition: PartitionName) async throws -> ArchiveState {
+    try await WorkerThread.run { [self] in try logs.archiveState(of: partition) }
   }
 
   package func read(_ partition: PartitionName, from offset: Int64) async throws -> LogPiece {

@@ -2,31 +2,26 @@ import Erasure
 import KafkaClient
 import Sinks
 
-/// Why an archive may have events that its log does not lead to.
-package enum ArchiveProblem: Sendable {
+/// Whether an archive has events that its log does not lead to.
+package enum ArchiveState: Sendable, Equatable {
+  case matching
   /// See `Edition.hasForeignCopies`.
   case orphaned
-  /// An erasure has run, and the ACLs hide the archive. A platform that has never erased needs no ACL on it.
-  case hidden
+  /// The ACLs hide the archive. `hasErased` is nil if they hide the journal, too.
+  case hidden(hasErased: Bool?)
 }
 
 extension Logs {
-  package func archiveProblem(of partition: PartitionName) throws -> ArchiveProblem? {
-    guard let isOrphaned = try isArchiveOrphaned(for: partition) else { return try showsAnErasure() ? .hidden : nil }
-    return isOrphaned ? .orphaned : nil
+  package func archiveState(of partition: PartitionName) throws -> ArchiveState {
+    guard let isOrphaned = try unlessDenied({ try Edition.hasForeignCopies(of: partition, in: self) }) else {
+      return .hidden(hasErased: try unlessDenied { try Journal(in: self).erasedUntil != nil })
+    }
+    return isOrphaned ? .orphaned : .matching
   }
 
-  /// Nil if the ACLs hide the archive.
-  func isArchiveOrphaned(for partition: PartitionName) throws -> Bool? {
+  private func unlessDenied(_ read: () throws -> Bool) throws -> Bool? {
     do {
-      return try Edition.hasForeignCopies(of: partition, in: self)
+      return try read()
     } catch BrokerError.refused(code: .topicAuthorizationFailed, _) { return nil }
-  }
-
-  /// False also if the ACLs hide the journal.
-  func showsAnErasure() throws -> Bool {
-    do {
-      return try Journal(in: self).erasedUntil != nil
-    } catch BrokerError.refused(code: .topicAuthorizationFailed, _) { return false }
   }
 }

@@ -15,9 +15,9 @@ package struct UserRecords: Sendable {
   private let counts: PartitionCounts
   private var records: [PartitionName: [StoredRecord]] = [:]
   private(set) var bytes = 0
-  /// False if `user-actions` has lost records.
+  /// False if `user-actions` has lost records, or may have.
   package internal(set) var isComplete = true
-  /// Whether the ACLs hide the archive. After an erasure, it may have events that the log does not lead to.
+  /// Whether the ACLs hide the archive, and the journal shows no erasure. The results may still know of one.
   package internal(set) var isArchiveHidden = false
 
   init(of user: UserID, counts: PartitionCounts) {

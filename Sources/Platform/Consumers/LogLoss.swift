@@ -58,6 +58,17 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
     return losses
   }
 
+  /// Nil unless the ACLs kept `all` from checking the archive. That is no loss, because a platform that has never
+  /// erased may lack these ACLs.
+  package static func uncheckedArchiveWarning(for topics: [SocialTopic], on servers: String) async throws -> String? {
+    guard topics.contains(.userActions) else { return nil }
+    let archive: ArchiveState = try await Histories(servers: servers).archiveState(of: PartitionName(.userActions, 0))
+    guard archive == .hidden(hasErased: nil) else { return nil }
+    let prefix: String = TopicPrefix.ofThisProcess
+    return "warning: the archive was not checked for events that the log lacks. "
+      + "If this platform has ever erased, grant Read on \(prefix)user-actions-history and \(prefix)erasures"
+  }
+
   /// False also if the brokers do not tell, because a platform needs no right to read settings.
   package static func isCompacting(_ topic: SocialTopic, on servers: String) async -> Bool {
     let settings = try? await Admin.connect(to: servers).settings(ofTopic: topic.nameInCluster, timeout: .seconds(5))
@@ -81,8 +92,10 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
     let since: Int64? = start > 0 ? beginning.edition?.completeSince : 0
     if let since, since > (partition.topic == .userActions ? 0 : oldestNeeded) { return .archivedGap(partition) }
     if since == nil, partition.topic == .userActions || start >= end { return .cut(partition) }
-    if partition.topic == .userActions, start == 0, let problem = try await histories.archiveProblem(of: partition) {
-      return problem == .hidden ? .hiddenArchive(partition) : .orphanedArchive(partition)
+    if partition.topic == .userActions, start == 0 {
+      let archive: ArchiveState = try await histories.archiveState(of: partition)
+      if archive == .orphaned { return .orphanedArchive(partition) }
+      if archive == .hidden(hasErased: true) { return .hiddenArchive(partition) }
     }
     guard start < end else { return nil }
     if since == nil, let first = try await headers(from: start, in: partition.partition, &reader).first,

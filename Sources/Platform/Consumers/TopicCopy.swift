@@ -81,8 +81,9 @@ public struct TopicCopy {
     }
     guard topic == .userActions else { return }
     gaps = try await partitionsWithReportedLoss()
-    for number in sources.indices where try await histories.archiveProblem(of: name(number)) != nil {
-      gaps.insert("\(original.name)-\(number)")
+    for number in sources.indices {
+      let archive: ArchiveState = try await histories.archiveState(of: name(number))
+      if archive == .orphaned || archive == .hidden(hasErased: true) { gaps.insert("\(original.name)-\(number)") }
     }
   }
 

@@ -109,7 +109,7 @@ package struct Eraser: Sendable {
 
   private func refuseOrphanedArchives(_ counts: PartitionCounts, in logs: any Logs) throws {
     for name in PartitionNumbers(counts).names where name.topic == .userActions {
-      guard try logs.archiveProblem(of: name) == .orphaned else { continue }
+      guard try logs.archiveState(of: name) == .orphaned else { continue }
       // A new mirror may not have all of the archive yet.
       if try EventLog(name, in: logs).awaitsHistory { throw ErasureError.historyMissing(name) }
       throw ErasureRefusal(

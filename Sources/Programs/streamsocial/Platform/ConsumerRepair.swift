@@ -68,11 +68,19 @@ enum ConsumerRepair {
     defer { line.clear() }
     let losses: [LogLoss]
     do {
-      losses = try await LogLoss.all(in: topics, on: PlatformWatch.servers(arguments)) { line.show("checking \($0)") }
+      let servers: String = try await PlatformWatch.servers(arguments)
+      losses = try await LogLoss.all(in: topics, on: servers) { line.show("checking \($0)") }
+      if let warning = try await LogLoss.uncheckedArchiveWarning(for: topics, on: servers) {
+        line.clear()
+        Terminal.printError(warning)
+      }
     } catch {
       throw UncheckedLog(reason: "\(error)")
     }
     guard let loss = losses.first else { return }
+    if case .hiddenArchive = loss {
+      throw ClusterError(.notPossible, "\(loss). Nothing was changed. Grant Read on that topic, and try again")
+    }
     throw ClusterError(
       .notPossible,
       "\(loss). The present results may be the only copy of these events, so nothing was changed. "
