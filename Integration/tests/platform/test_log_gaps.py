@@ -761,9 +761,9 @@ def test_a_log_is_not_whole_if_acls_hide_the_archive_of_an_erased_platform(start
                 assert answer.code != 0 and "deny Read on the archive user-actions-history-0" in answer.error
                 assert "Grant Read" in answer.error
             else:
-                assert answer.code == 0 and "the archive was not checked" in answer.error
-        if evidence == "journal":
-            assert "the copy lacks events" in site.machine.command(*repartition, "v3.", "--partial-log").error
+                assert "the archive was not checked" in answer.error
+                assert (answer.code == 0) == (words[0] == "rebuild")
+        assert "the copy lacks events" in site.machine.command(*repartition, "v3.", "--partial-log").error
     finally:
         site.machine.down()
 

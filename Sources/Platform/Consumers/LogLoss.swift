@@ -58,15 +58,15 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
     return losses
   }
 
-  /// Nil unless the ACLs kept `all` from checking the archive. That is no loss, because a platform that has never
-  /// erased may lack these ACLs.
-  package static func uncheckedArchiveWarning(for topics: [SocialTopic], on servers: String) async throws -> String? {
+  /// A message if the ACLs hide both the archive and the journal. `all` does not count that as a loss, because a
+  /// platform that has never erased may lack these ACLs.
+  package static func uncheckedArchive(for topics: [SocialTopic], on servers: String) async throws -> String? {
     guard topics.contains(.userActions) else { return nil }
     let archive: ArchiveState = try await Histories(servers: servers).archiveState(of: PartitionName(.userActions, 0))
     guard archive == .hidden(hasErased: nil) else { return nil }
     let prefix: String = TopicPrefix.ofThisProcess
-    return "warning: the archive was not checked for events that the log lacks. "
-      + "If this platform has ever erased, grant Read on \(prefix)user-actions-history and \(prefix)erasures"
+    return "the archive was not checked for events that the log lacks. "
+      + "Grant Read on \(prefix)user-actions-history and \(prefix)erasures"
   }
 
   /// False also if the brokers do not tell, because a platform needs no right to read settings.

@@ -83,7 +83,7 @@ public struct TopicCopy {
     gaps = try await partitionsWithReportedLoss()
     for number in sources.indices {
       let archive: ArchiveState = try await histories.archiveState(of: name(number))
-      if archive == .orphaned || archive == .hidden(hasErased: true) { gaps.insert("\(original.name)-\(number)") }
+      if archive != .matching, archive != .hidden(hasErased: false) { gaps.insert("\(original.name)-\(number)") }
     }
   }
 

@@ -45,7 +45,10 @@ enum Repartition {
         path: arguments.path)
     }
     let old = try await oldCounts(on: servers)
-    try await ConsumerRepair.requireWholeLog([.userActions], arguments)
+    // The copy would have to record a gap, which is permanent.
+    if let doubt = try await ConsumerRepair.requireWholeLog([.userActions], arguments) {
+      throw ClusterError(.notPossible, "\(doubt), and try again")
+    }
     let wanted = PartitionCounts(
       userActions: Int32(arguments[partitions]), contentInteractions: old[.contentInteractions],
       systemEvents: old[.systemEvents])
