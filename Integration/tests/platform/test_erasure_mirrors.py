@@ -76,9 +76,16 @@ def test_the_old_topics_that_a_standby_keeps_after_a_repartition_are_named(start
     follow(west, east)
     old.ok("repartition", "--partitions", 2, "--to-prefix", "v2.", "--once", "-b", east.bootstrap)
     old.ok("topics", "delete", "user-actions", "-b", east.bootstrap)
+
+    def new_topics(cluster):
+        return {word for word in old.command("topics", "list", "-b", cluster.bootstrap).text.split() if "v2." in word}
+
+    # A platform that starts before the mirror has found the topics would create its own.
+    until(lambda: new_topics(west) == new_topics(east) != set(), 60, "the standby has the new topics")
     with platform_on(east, "new", "v2.") as new, platform_on(west, "copy", "v2.") as copy:
         post_and_delete(new)
-        assert f"the topics user-actions on the mirror at {west.bootstrap}" in erase(new).text
+        done = erase(new)
+        assert f"the topics user-actions on the mirror at {west.bootstrap}" in done.text, done.error
 
         def report():
             answer = erase(copy, "-o", "json")
