@@ -37,6 +37,8 @@ public final class ClientSecurity: Sendable {
   package var credentials: (mechanism: String, user: String, password: String)? {
     login.flatMap { $0.tokens == nil ? ($0.mechanism.name, $0.user, $0.password) : nil }
   }
+  /// Whether connections prove who they are, with SASL or a client certificate.
+  package var authenticates: Bool { login != nil || settings.contains { $0.name == "ssl.certificate.pem" } }
   package var usesTokens: Bool { login?.tokens != nil }
   /// The same settings for librdkafka.
   var settings: [ClientSetting] {
