@@ -10,8 +10,13 @@
 # Dashboard        http://127.0.0.1:8080     Grafana     http://127.0.0.1:3000
 # Kafka clients    127.0.0.1:9092,127.0.0.1:9093,127.0.0.1:9094
 #
-# As with `streamsocial up`, people on this machine need no login. So keep every port on 127.0.0.1. If one is taken,
-# set its variable: GATEWAY_PORT=8181 docker compose up. deploy/README.md says more.
+# The platform and the dashboard need a token. Print one, and open the page once with /?token=TOKEN:
+#
+#   docker compose exec platform streamsocial-platform token --user 7
+#   docker compose exec dashboard cat /var/lib/kafka/data/dashboard-token
+#
+# The brokers authenticate nobody, so keep their ports on 127.0.0.1. If a port is taken, set its variable:
+# GATEWAY_PORT=8181 docker compose up. deploy/README.md says more.
 
 x-program: &program
   image: streamsocial
@@ -90,7 +95,7 @@ x-shared-platform: &shared-platform
   <<: *program
   profiles: [failover]
   command: >-
-    streamsocial platform --address 0.0.0.0 --tokens public --token-key /var/lib/kafka/data/token-key
+    streamsocial platform --address 0.0.0.0 --token-key /var/lib/kafka/data/token-key
     --host localhost --host 127.0.0.1
     --host platform-1 --host platform-2 --host platform-3
   environment:
@@ -156,13 +161,16 @@ services:
 
   platform:
     <<: *program
-    # `--tokens public`: a request needs a token if a proxy has forwarded it, or if it is for a public host name.
-    command: >-
-      streamsocial platform --address 0.0.0.0 --tokens public
-      --host platform --host localhost --host 127.0.0.1
+    # Prometheus needs a moderator's token for /metrics.
+    command:
+      - bash
+      - -ec
+      - >-
+        streamsocial-platform token --user prometheus --moderator --days 3650 >/var/lib/kafka/data/metrics-token;
+        exec streamsocial platform --address 0.0.0.0 --host platform --host localhost --host 127.0.0.1
     environment: *cluster
     ports: ['127.0.0.1:${GATEWAY_PORT:-8081}:8081']
-    volumes: ['platform:/var/lib/streamsocial']
+    volumes: ['platform:/var/lib/streamsocial', 'tokens:/var/lib/kafka/data']
     depends_on: &brokers-healthy
       broker-1: {condition: service_healthy}
       broker-2: {condition: service_healthy}
@@ -173,16 +181,23 @@ services:
 
   dashboard:
     <<: *program
-    command: >-
-      streamsocial dashboard --dashboard-address 0.0.0.0 --tokens public
-      --host dashboard --host localhost --host 127.0.0.1
-      --gateway http://platform:8081
-      --metrics-url 1=http://broker-1:9404/metrics
-      --metrics-url 2=http://broker-2:9404/metrics
-      --metrics-url 3=http://broker-3:9404/metrics
-      --metrics-url 4=http://broker-4:9404/metrics
+    # Prometheus runs as another user, so it could not read a token that the dashboard has created.
+    command:
+      - bash
+      - -ec
+      - >-
+        token=/var/lib/kafka/data/dashboard-token;
+        test -s $$token || od -An -N24 -tx1 /dev/urandom | tr -d ' \n' >$$token;
+        exec streamsocial dashboard --dashboard-address 0.0.0.0 --token-file $$token
+        --host dashboard --host localhost --host 127.0.0.1
+        --gateway http://platform:8081
+        --metrics-url 1=http://broker-1:9404/metrics
+        --metrics-url 2=http://broker-2:9404/metrics
+        --metrics-url 3=http://broker-3:9404/metrics
+        --metrics-url 4=http://broker-4:9404/metrics
     environment: *cluster
     ports: ['127.0.0.1:${DASHBOARD_PORT:-8080}:8080']
+    volumes: ['tokens:/var/lib/kafka/data']
     depends_on: *brokers-healthy
     healthcheck:
       <<: *health
@@ -197,7 +212,10 @@ services:
       - ./deploy/compose/prometheus.platform.yml:/etc/prometheus/prometheus.yml:ro
       - ./deploy/prometheus/alerts.yml:/etc/prometheus/alerts.yml:ro
       - prometheus:/prometheus
-    depends_on: *brokers-healthy
+      - tokens:/tokens:ro
+    depends_on:
+      platform: {condition: service_healthy}
+      dashboard: {condition: service_healthy}
     healthcheck:
       <<: *health
       test: [CMD, wget, -q, -O, /dev/null, 'http://127.0.0.1:9090/-/ready']
@@ -280,10 +298,11 @@ services:
     <<: *program
     profiles: [failover]
     command: >-
-      streamsocial dashboard --dashboard-address 0.0.0.0 --tokens public --host localhost --host 127.0.0.1
+      streamsocial dashboard --dashboard-address 0.0.0.0 --host localhost --host 127.0.0.1
       --gateway http://platform-1:8081 --gateway http://platform-2:8081 --gateway http://platform-3:8081
     environment: *cluster
     ports: ['127.0.0.1:${FAILOVER_DASHBOARD_PORT:-8083}:8080']
+    volumes: ['failover-dashboard:/var/lib/streamsocial']
     depends_on: *brokers-healthy
     healthcheck:
       <<: *health
@@ -295,7 +314,9 @@ volumes:
   database-1:
   database-2:
   database-3:
+  failover-dashboard:
   token-key:
+  tokens:
   broker-1:
   broker-2:
   broker-3:

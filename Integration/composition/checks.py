@@ -22,9 +22,10 @@ def tell(text: str) -> None:
 def composition_survives(composition: Composition) -> Rows:
     tell("starting the composition")
     composition.up()
-    pages_open_only_for_this_machine(composition)
+    pages_open_only_with_a_token(composition)
     composition.command("streamsocial", "topics", "create", "numbers", "--partitions", "3")
-    people = [Person(PORTS["gateway"], number, pause=0.1) for number in range(2)]
+    token = composition.gateway_token()
+    people = [Person(PORTS["gateway"], number, pause=0.1, token=token) for number in range(2)]
     counter = Counter(BOOTSTRAP, "numbers")
     for writer in (*people, counter):
         writer.start()
@@ -41,7 +42,7 @@ def composition_survives(composition: Composition) -> Rows:
     codes = composition.stop()
     assert set(codes.values()) == {0}, f"not all containers stopped cleanly: {codes}"
     composition.up()
-    wait_for_verdict()
+    wait_for_verdict(composition)
 
     tell("checking every event")
     numbers_are_there_once(BOOTSTRAP, counter)
@@ -53,14 +54,10 @@ def composition_survives(composition: Composition) -> Rows:
     ]
 
 
-def pages_open_only_for_this_machine(composition: Composition) -> None:
-    for name in ("gateway", "dashboard"):
-        page = API(PORTS[name])
-        assert page.ask("GET", "/").status == 200, f"the {name}'s page does not open"
-        assert page.ask("GET", "/", X_Forwarded_For="192.0.2.7").status == 401, f"the {name} is open behind a proxy"
-    token = composition.command("streamsocial-platform", "token", "--user", "7").strip()
-    answer = API(PORTS["gateway"]).ask("GET", "/", X_Forwarded_For="192.0.2.7", Authorization=f"Bearer {token}")
-    assert answer.status == 200, "the gateway refuses its own token"
+def pages_open_only_with_a_token(composition: Composition) -> None:
+    for name, token in (("gateway", composition.gateway_token()), ("dashboard", composition.dashboard_token())):
+        assert API(PORTS[name]).ask("GET", "/").status == 401, f"the {name} is open without a token"
+        assert API(PORTS[name], token).ask("GET", "/").status == 200, f"the {name} refuses its own token"
 
 
 def kill_and_start(composition: Composition, service: str, people: Sequence[Person], counter: Counter) -> bool:
@@ -69,10 +66,11 @@ def kill_and_start(composition: Composition, service: str, people: Sequence[Pers
     address = composition.address(service)
     composition.kill(service)
     wait_for_progress(people if service in BROKERS else [], counter, f"without {service}")
-    until(lambda: verdict() != "healthy", 60, f"the dashboard notices that {service} is gone", every=0.5)
+    token = composition.dashboard_token()
+    until(lambda: verdict(token) != "healthy", 60, f"the dashboard notices that {service} is gone", every=0.5)
     composition.start(service)
     wait_for_progress(people, counter, f"after {service} is back")
-    wait_for_verdict()
+    wait_for_verdict(composition)
     return composition.address(service) != address
 
 
@@ -96,13 +94,14 @@ def wait_for_progress(people: Sequence[Person], counter: Counter, when: str) -> 
     until(lambda: counter.acknowledged > records, 90, f"records from this machine {when}")
 
 
-def verdict() -> str | None:
-    answer = API(PORTS["dashboard"]).ask("GET", "/api/v1/model")
+def verdict(token: str) -> str | None:
+    answer = API(PORTS["dashboard"], token).ask("GET", "/api/v1/model")
     return str(answer.json["verdict"]["word"]) if answer.status == 200 else None
 
 
-def wait_for_verdict() -> None:
-    until(lambda: verdict() == "healthy", 120, "the dashboard says that all is healthy", every=0.5)
+def wait_for_verdict(composition: Composition) -> None:
+    token = composition.dashboard_token()
+    until(lambda: verdict(token) == "healthy", 120, "the dashboard says that all is healthy", every=0.5)
 
 
 def numbers_are_there_once(servers: str, counter: Counter) -> None:
@@ -124,8 +123,9 @@ def events_are_there_once(composition: Composition, people: Sequence[Person]) ->
     until(results_are_complete, 120, "the consumers have read everything", every=1)
     posts = sorted(f"{event['user_id']}-{event['id']}" for event, _ in kept if event["type"] == "post")
     found, before = [], ""
+    gateway = GatewayClient(PORTS["gateway"], composition.gateway_token())
     while before is not None:
-        page = GatewayClient(PORTS["gateway"]).get(f"/v1/search?q=%23rain&limit=200{before and '&before='}{before}")
+        page = gateway.get(f"/v1/search?q=%23rain&limit=200{before and '&before='}{before}")
         found += [post["post_id"] for post in page["posts"]]
         before = page["next"]
     assert sorted(found) == posts, f"{len(posts)} posts were acknowledged, and search finds {len(found)}"

@@ -70,6 +70,12 @@ class Composition:
         """Runs a command in the platform's container."""
         return run(self.engine, "exec", self.containers["platform"], *words, check=check)
 
+    def gateway_token(self) -> str:
+        return self.command("streamsocial-platform", "token", "--user", "any").strip()
+
+    def dashboard_token(self) -> str:
+        return run(self.engine, "exec", self.containers["dashboard"], "cat", "/var/lib/kafka/data/dashboard-token")
+
     def address(self, service: str) -> str:
         (network,) = self.inspect(self.containers[service])["NetworkSettings"]["Networks"].values()
         return str(network["IPAddress"])

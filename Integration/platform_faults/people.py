@@ -16,9 +16,9 @@ class Person(threading.Thread):
     # Errors that may disappear after a retry.
     PASSING = {"busy", "not_ready", "refused", "unknown_outcome"}
 
-    def __init__(self, port, number, pause=0.02):
+    def __init__(self, port, number, pause=0.02, token=None):
         super().__init__(daemon=True)
-        self.port, self.number, self.pause = port, number, pause
+        self.port, self.number, self.pause, self.token = port, number, pause, token
         self.random = random.Random(number)
         self.ending = threading.Event()
         # By id: the event, and its position according to the gateway.
@@ -65,7 +65,7 @@ class Person(threading.Thread):
     def request(self, events):
         """An answer for each event. Without an answer of the gateway, an error for each."""
         try:
-            _, _, answer = GatewayClient(self.port).ask("POST", "/v1/events", json.dumps(events), limit=15)
+            _, _, answer = GatewayClient(self.port, self.token).ask("POST", "/v1/events", json.dumps(events), limit=15)
         except (OSError, http.client.HTTPException, ValueError) as error:
             answer = {"error": {"code": "unknown_outcome", "message": repr(error)}}
         return answer if isinstance(answer, list) else [answer] * len(events)

@@ -17,8 +17,9 @@ class Answer:
 
 
 class API:
-    def __init__(self, port):
+    def __init__(self, port, token=None):
         self.port = port
+        self.login = {"Authorization": f"Bearer {token}"} if token else {}
 
     def ask(self, method, path, body=None, limit=20, **headers):
         """In the names of `headers`, _ stands for -. A `body` that is not bytes is sent as JSON."""
@@ -26,7 +27,7 @@ class API:
         try:
             data = body if body is None or isinstance(body, bytes) else json.dumps(body).encode()
             named = {name.replace("_", "-"): value for name, value in headers.items()}
-            connection.request(method, path, data, named)
+            connection.request(method, path, data, self.login | named)
             response = connection.getresponse()
             return Answer(response.status, response.headers, response.read())
         finally:
@@ -46,7 +47,7 @@ class API:
         """Yields (name, data) for each event of the stream. The connection ends with the generator."""
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=20)
         try:
-            connection.request("GET", "/api/v1/events")
+            connection.request("GET", "/api/v1/events", headers=self.login)
             response = connection.getresponse()
             assert response.status == 200 and response.headers["Content-Type"] == "text/event-stream"
             fields = {}

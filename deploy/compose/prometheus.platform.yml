@@ -15,5 +15,7 @@ scrape_configs:
       - {targets: ['broker-3:9404'], labels: {node: '3'}}
   - job_name: streamsocial
     static_configs: [{targets: ['dashboard:8080']}]
+    authorization: {credentials_file: /tokens/dashboard-token}
   - job_name: gateway
     static_configs: [{targets: ['platform:8081']}]
+    authorization: {credentials_file: /tokens/metrics-token}

@@ -35,7 +35,7 @@ scrape_configs:
       - targets: ['127.0.0.1:9406']
         labels: {node: '3'}
   # The monitor in `up`, `demo` and `dashboard`: consumer lag with kafka_exporter's names, the verdict, the canary, and
-  # what the platform's users find. On any address but loopback, it needs its token: authorization: {credentials_file: …}.
+  # what the platform's users find. If it needs a token, as after `up --secure`: authorization: {credentials_file: …}.
   - job_name: streamsocial
     static_configs:
       - targets: ['127.0.0.1:8080']

@@ -7,6 +7,8 @@ import time
 import uuid
 
 from ..api import API
+from ..commands import ok
+from ..paths import PLATFORM
 
 
 def new_id(at=None):
@@ -19,14 +21,19 @@ def post(user, text, **more):
     return {"type": "post", "user_id": user, "text": text, **more}
 
 
+def server_token(directory):
+    """A token for all users of the platform in this data directory."""
+    return ok(PLATFORM, "token", "--user", "any", "--data-dir", directory).text.strip()
+
+
 class GatewayClient:
-    def __init__(self, port):
-        self.port = port
+    def __init__(self, port, token=None):
+        self.port, self.token = port, token
 
     def ask(self, method, target, body=None, headers={}, limit=30):
         """The status, headers and decoded JSON of a response."""
         data = body.encode() if isinstance(body, str) else body
-        answer = API(self.port).ask(method, target, data, limit, **headers)
+        answer = API(self.port, self.token).ask(method, target, data, limit, **headers)
         return answer.status, answer.headers, answer.json
 
     def post(self, *events, status=200):

@@ -412,8 +412,10 @@ def test_it_is_read_only_by_default(cluster, scratch, topic):
 def test_other_machines_need_the_token(cluster, scratch):
     token = scratch / "token"
     token.write_text("a-token-for-the-tests\n")
-    with pytest.raises(CommandFailed, match="(?s)other machines can reach 0.0.0.0.*--token-file"):
-        cluster.command("dashboard", "-b", cluster.bootstrap, "--dashboard-port", free_port(), "--dashboard-address", "0.0.0.0")
+    words = ("--dashboard-address", "0.0.0.0", "--no-canary", "--data-dir", scratch / "generated")
+    with Dashboard(cluster, scratch / "generated.log", *words) as dashboard:
+        generated = (scratch / "generated" / "dashboard-token").read_text().strip()
+        assert [API(dashboard.port, one).ask("GET", "/api/v1/about").status for one in (None, generated)] == [401, 200]
     words = ("--dashboard-address", "0.0.0.0", "--token-file", token)
     with Dashboard(cluster, scratch / "token.log", *words) as dashboard:
         api = API(dashboard.port)

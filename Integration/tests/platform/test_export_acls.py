@@ -7,7 +7,7 @@ import shutil
 import pytest
 
 from support.api import API
-from support.platform.gateway import post
+from support.platform.gateway import post, server_token
 from support.ports import free_port
 from support.services.postgres import Machine
 from support.waiting import until
@@ -35,7 +35,8 @@ def test_an_export_reports_replaced_disks_without_a_right_on_the_cluster(start_c
         return cluster.command(*words, "--data-dir", cluster.directory).stdout
 
     def current_head():
-        head = json.loads(API(machine.gateway.port).ask("GET", "/v1/users/4/export").body.splitlines()[0])
+        gateway = API(machine.gateway.port, machine.gateway.token)
+        head = json.loads(gateway.ask("GET", "/v1/users/4/export").body.splitlines()[0])
         return head.get("behind_ms") == 0 and head
 
     cluster = start_cluster(options=["--secure"], tolerates_loss=True)
@@ -44,6 +45,7 @@ def test_an_export_reports_replaced_disks_without_a_right_on_the_cluster(start_c
     machine.environment["STREAMSOCIAL_COMMAND_CONFIG"] = str(login)
     try:
         machine.up()
+        machine.gateway.token = server_token(machine.directory)
         machine.gateway.post(post(4, "kept"))
         assert until(current_head, 60, "the export's lists are current", every=0.2)["complete"]
         cluster.kill(3)

@@ -11,7 +11,7 @@ from support.api import API
 from support.cluster import Cluster
 from support.commands import ok, run
 from support.monitoring.dashboard import Dashboard
-from support.platform.gateway import GatewayClient
+from support.platform.gateway import GatewayClient, server_token
 from support.paths import PLATFORM, PROGRAM, ROOT
 from support.waiting import until
 
@@ -34,6 +34,11 @@ def gateway(social):
     return API(social.ports.gateway)
 
 
+@pytest.fixture
+def trusted(social):
+    return API(social.ports.gateway, server_token(social.directory))
+
+
 def body(user, text="hello"):
     return json.dumps({"type": "post", "user_id": user, "text": text}, ensure_ascii=False).encode()
 
@@ -46,15 +51,13 @@ def bearer(token):
     return {"Authorization": f"Bearer {token.strip()}"}
 
 
-def test_strangers_need_a_token_also_after_a_restart(social, gateway):
+def test_strangers_need_a_token_also_after_a_restart(social, gateway, trusted):
     seven = bearer(ok(PLATFORM, "token", "--user", 7, "--data-dir", social.directory).text)
 
     def check():
-        assert post(gateway, 8, {}) == 200
-        assert gateway.post("/v1/events", body(8), Origin=ORIGIN).headers["Access-Control-Allow-Origin"] == ORIGIN
-        for way in (FORWARDED, PUBLIC):
-            assert post(gateway, 8, way) == 401
+        assert trusted.post("/v1/events", body(8), Origin=ORIGIN).headers["Access-Control-Allow-Origin"] == ORIGIN
         for way in (FORWARDED, PUBLIC, {}):
+            assert post(gateway, 8, way) == 401
             assert [post(gateway, user, way | seven) for user in (7, 8)] == [200, 403]
 
     check()
@@ -68,7 +71,7 @@ def test_every_route_is_locked(gateway):
     routes = [(method.upper(), path) for path in described if path.startswith("/v1/") for method in described[path]]
     assert ("GET", "/v1/stream") in routes
     for method, path in [*routes, ("GET", "/"), ("GET", "/metrics")]:
-        for headers in (FORWARDED, PUBLIC, bearer("wrong")):
+        for headers in ({}, FORWARDED, PUBLIC, bearer("wrong")):
             assert gateway.ask(method, path, **headers).status == 401, (path, headers)
     assert gateway.ask("GET", "/health/ready", **FORWARDED, **PUBLIC).status == 200
 
@@ -80,21 +83,22 @@ def test_health_checks_need_no_host(gateway, method):
         assert connection.makefile("rb").readline().split()[1] == b"200"
 
 
-def test_a_body_is_stored_or_the_cause_is_named(gateway):
-    assert gateway.post("/v1/events", b"\xef\xbb\xbf" + body(7, "déjà vu") + b"\r\n").status == 200
+def test_a_body_is_stored_or_the_cause_is_named(trusted):
+    assert trusted.post("/v1/events", b"\xef\xbb\xbf" + body(7, "déjà vu") + b"\r\n").status == 200
     for data, headers, cause in [
         (zlib.compress(body(7)), {"Content-Encoding": "deflate"}, "Content-Encoding"),
         *((body(7).decode().encode(name), {}, "UTF-16") for name in ("utf-16", "utf-16-le", "utf-16-be")),
     ]:
-        answer = gateway.post("/v1/events", data, **headers)
+        answer = trusted.post("/v1/events", data, **headers)
         assert answer.status == 415 and cause in answer.json["error"]["message"]
 
 
 def test_the_dashboard_is_locked_unless_the_proxy_logs_users_in(social, scratch):
-    for words, status in [((), 401), (("--tokens", "optional"), 200)]:
-        with Dashboard(social, scratch / "dashboard.log", "--no-canary", "--host", "social.example", *words) as page:
+    common = ("--no-canary", "--host", "social.example", "--data-dir", scratch / "dashboard")
+    for words, status in [((), 401), (("--tokens", "public"), 401), (("--tokens", "optional"), 200)]:
+        with Dashboard(social, scratch / "dashboard.log", *common, *words) as page:
             answers = [API(page.port).ask("GET", "/api/v1/about", **way).status for way in ({}, FORWARDED, PUBLIC)]
-            assert answers == [200, status, status]
+            assert answers == [status] * 3
 
 
 @pytest.mark.parametrize("words", [("--host", "https://social.example"), ("--origin", "https://app.example/")])
@@ -103,7 +107,7 @@ def test_a_name_that_can_never_match_is_refused(words, scratch):
     assert refused.code == 2 and f"{words[0]} must be" in refused.error
 
 
-@pytest.mark.parametrize("rule, status", [("always", 401), ("optional", 200)])
+@pytest.mark.parametrize("rule, status", [("always", 401), ("public", 401), ("optional", 200)])
 def test_platform_passes_its_options_on(engine, port, scratch, rule, status):
     with Cluster(scratch / "alone", engine=engine) as cluster:
         words = ["--gateway-port", port, "--address", "0.0.0.0", "--tokens", rule, "--token-key", scratch / "key"]

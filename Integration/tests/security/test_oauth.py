@@ -18,7 +18,7 @@ from support.security import tls
 from support.cluster import clean_environment
 from support.commands import ok, run
 from support.protocol.frames import Closed, Connection, byte_string, string
-from support.platform.gateway import GatewayClient
+from support.platform.gateway import GatewayClient, server_token
 from support.services.kafka_tools import LIGHT_JVM
 from support.paths import BROKER, PLATFORM, PROGRAM
 from support.ports import free_port
@@ -466,7 +466,7 @@ def test_the_platform_and_a_mirror_outlive_their_tokens(node, provider, start_cl
     words = ["--port", str(port), "-b", node.servers, "--data-dir", tmp_path, "--command-config", file]
     process = subprocess.Popen([PLATFORM, "gateway", "--create-topics", *words], stdin=subprocess.DEVNULL)
     try:
-        gateway = GatewayClient(port)
+        gateway = GatewayClient(port, server_token(tmp_path))
         until(lambda: gateway.health() == 200, 90, "the gateway is ready")
         with node.connect() as clock:
             log_in(clock, message(provider.token("brief")))
@@ -499,6 +499,7 @@ def test_a_gateway_that_may_not_read_erasures_reports_them_as_unknown(provider, 
         stack.callback(machine.down)
         login = ["-b", node.servers, "--command-config", client_file(tmp_path, provider, "app")]
         machine.ok("platform", "--detach", "--gateway-port", machine.gateway.port, *login)
+        machine.gateway.token = server_token(machine.directory)
         post = machine.gateway.post({"type": "post", "user_id": 7, "text": "regretted"})["post_id"]
         until(lambda: machine.gateway.ask("GET", f"/v1/posts/{post}")[0] == 200, 60, "the results have the post")
         machine.gateway.post({"type": "delete", "user_id": 7, "post_id": post})

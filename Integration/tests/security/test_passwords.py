@@ -7,7 +7,7 @@ import pytest
 from confluent_kafka.admin import AdminClient, ScramMechanism, UserScramCredentialDeletion
 
 from support.commands import ok, run
-from support.platform.gateway import GatewayClient, new_id
+from support.platform.gateway import GatewayClient, new_id, server_token
 from support.paths import PROGRAM
 from support.security.secure_brokers import SecureBrokers
 from support.security.tls import Authority
@@ -101,7 +101,7 @@ def test_the_running_platform_connects_again_with_the_new_password(start_cluster
     assert set_password(cluster, "admin", "new").code == 0
     cluster.command("kill", 1, "--data-dir", cluster.directory)
     cluster.start(1)
-    gateway = GatewayClient(cluster.ports.gateway)
+    gateway = GatewayClient(cluster.ports.gateway, server_token(cluster.directory))
     post = json.dumps({"id": new_id(), "type": "post", "user_id": 1, "text": "hello"})
     until(lambda: gateway.ask("POST", "/v1/events", post)[0] == 200, 60, "the gateway writes")
     until(lambda: gateway.ask("GET", "/v1/users/1/posts")[2].get("posts"), 60, "the consumers read")

@@ -151,6 +151,7 @@ class Programs:
         self.logs = {name: self.folder / "platform" / f"{name}.log" for name in ("gateway", "eraser", "timeline")}
         self.logs["dashboard"] = site.folder / "dashboard.log"
         common = ["-b", site.servers, "--command-config", site.client_file(login)]
+        common += ["--tokens", "optional"]
         platform = ["platform", "--data-dir", self.folder, "--gateway-port", self.gateway.port, *options]
         watcher = ["dashboard", "--dashboard-port", self.dashboard.port, "--no-canary", *dashboard]
         self.processes = [
@@ -430,10 +431,10 @@ def test_the_secrets_of_the_gateway_and_the_dashboard(site: Site, tmp_path: path
 
     _, old = renew()
     with front(answer) as port, NotificationReceiver(tmp_path / "notify-secret") as receiver:
-        url, open_to_all = f"http://127.0.0.1:{port}", ["--tokens", "optional"]
+        url = f"http://127.0.0.1:{port}"
         login = ["--jwt-issuer", "app", "--jwt-audience", "social", "--check-url", f"{url}/check"]
-        login += ["--check-timeout-ms", "10000", *receiver.options, *open_to_all]
-        watching = (*words(dashboard), "--webhook", f"{url}/alerts", *open_to_all)
+        login += ["--check-timeout-ms", "10000", *receiver.options]
+        watching = (*words(dashboard), "--webhook", f"{url}/alerts")
         with Programs(site, "password", *words(options), *login, dashboard=watching).running() as programs:
             programs.gateway.post({"type": "profile", "user_id": 8, "handle": "ada", "name": "Ada"})
             assert statuses(old) == {200}

@@ -21,10 +21,11 @@ struct AccessCheck {
       path.dropFirst().split(separator: "/", omittingEmptySubsequences: false).map(String.init)
     }
     usualHosts = ["127.0.0.1:\(port)", "localhost:\(port)"]
+    let stated = policy.tokenRule?.applied(on: address, hosts: policy.hosts)
     let owner: (@Sendable (String) -> String?)?
     switch policy.authentication {
     case .none:
-      guard Self.isLoopback(self.address) || (policy.tokenRule ?? .always) != .always else {
+      guard Self.isLoopback(self.address) || (stated ?? .always) != .always else {
         throw .tokenRequired(address: address)
       }
       owner = nil
@@ -35,7 +36,7 @@ struct AccessCheck {
       owner = { Self.isEqual(Array($0.utf8), Array(present().utf8)) ? "" : nil }
     }
     tokens = owner.map { TokenCheck(owner: $0, cookieName: "streamsocial-\(port)") }
-    rule = policy.tokenRule ?? (owner == nil ? .optional : .always)
+    rule = stated ?? (owner == nil ? .optional : .always)
   }
 
   /// The response to a rejected request, or a redirect that sets the cookie. Nil if the request is allowed.
@@ -172,26 +173,13 @@ struct AccessCheck {
 
   /// The response to a request without a token. Nil if it needs none.
   private func tokenDemand(_ head: RequestHead) -> HTTPResponse? {
-    guard rule == .always || rule == .public && isPublic(head) else { return nil }
-    let reason = rule == .public ? " for a public host name or through a proxy" : ""
+    guard rule == .always || rule == .public && head.isForwarded else { return nil }
+    let reason = rule == .public ? " through a proxy" : ""
     let remedy =
       tokens == nil
       ? ", and this server has none; its operator can give it one with --token-file"
       : ": Authorization: Bearer, or ?token="
     return TokenCheck.unauthorized("a token is required\(reason)\(remedy)")
-  }
-
-  private func isPublic(_ head: RequestHead) -> Bool {
-    let named = [head.target.authority, head.only("host")].compactMap { $0 }
-    // A request that names no host may be for any of the server's names.
-    return head.isForwarded || !(named.isEmpty ? policy.hosts : named).allSatisfy(isLocal(host:))
-  }
-
-  private func isLocal(host: String) -> Bool {
-    if usualHosts.contains(host) { return true }
-    guard let name = Self.nameAndPort(host.lowercased())?.name else { return false }
-    // A container listens on all addresses, and its neighbours call it by a name without a dot.
-    return Self.isLoopback(name) || listensOnAll && !name.contains { $0 == "." || $0 == ":" }
   }
 
   /// The time does not depend on the content, so it does not show how much of a guess was right.

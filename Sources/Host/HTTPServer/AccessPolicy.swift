@@ -10,7 +10,7 @@
 ///   one that `tokenRule` demands. Tokens are compared in constant time.
 public struct AccessPolicy: Sendable {
   public enum Authentication: Sendable {
-    /// There are no tokens. Allowed only on a loopback address, unless `tokenRule` is `public` or `optional`.
+    /// There are no tokens. Allowed only on a loopback address, unless `tokenRule` is `optional`.
     case none
     /// There is one token at a time (16 to 512 letters, digits and `-._~+/=`).
     case renewedToken(@Sendable () -> String)

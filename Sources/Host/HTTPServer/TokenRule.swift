@@ -1,14 +1,16 @@
 /// Which requests need a token. Under every rule, a token that is sent is checked.
 public enum TokenRule: String, Sendable, CaseIterable {
   case always
-  /// Requests for a public host name, and those that a proxy has forwarded. Clients write both signs themselves, so
-  /// this rule is safe only if strangers cannot reach the port directly.
+  /// Those that a proxy has forwarded. Only for a server that is meant for its own machine.
   case `public`
   /// None, because a proxy logs users in.
   case optional
 
-  /// The rule for a server on this address, if the operator has chosen none.
-  public static func usual(on address: String) -> TokenRule {
-    AccessCheck.isLoopback(address.lowercased()) ? .public : .always
+  /// The rule that applies to a server with this address and these host names. Clients write their own headers, so a
+  /// server that other machines can reach cannot tell which requests are local.
+  public func applied(on address: String, hosts: [String]) -> TokenRule {
+    let names = [address] + hosts.map { AccessCheck.nameAndPort($0)?.name ?? $0 }
+    let isLocal = names.allSatisfy { AccessCheck.isLoopback($0.lowercased()) }
+    return self == .public && !isLocal ? .always : self
   }
 }

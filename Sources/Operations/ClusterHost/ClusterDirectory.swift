@@ -111,6 +111,17 @@ public struct ClusterDirectory: Sendable {
     }
   }
 
+  /// Has the token of a dashboard that needs one, and was given none.
+  package var dashboardTokenFile: String { "\(path)/dashboard-token" }
+
+  /// Creates `dashboardTokenFile` if it is missing.
+  package func provideDashboardToken() throws(ClusterError) {
+    guard !LocalFiles.exists(dashboardTokenFile) else { return }
+    try LocalFiles.makeDirectory(path)
+    var random = SystemRandomNumberGenerator()
+    try LocalFiles.write("\(UUID128.random(using: &random))\n", to: dashboardTokenFile)
+  }
+
   /// Reads `cluster.id`, or creates it: 16 random bytes in Kafka's format (base64url, 22 characters).
   ///
   /// The brokers' directories also have the id. If they agree on another one, the file is damaged or missing, and is

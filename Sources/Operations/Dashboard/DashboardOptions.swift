@@ -11,7 +11,7 @@ public struct DashboardOptions: Sendable {
   public var port = defaultPort
   /// Gives the present token.
   public var token: (@Sendable () -> String)?
-  /// Which requests need the token. Nil: all if there is one, otherwise the usual rule of the address.
+  /// Which requests need the token. Nil: all if there is one, otherwise the usual rule of the address and the host names.
   public var tokenRule: TokenRule?
   /// Additional host names that browsers may use.
   public var hosts: [String] = []

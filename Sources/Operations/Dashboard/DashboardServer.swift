@@ -43,7 +43,7 @@ public final class DashboardServer: Sendable {
     limits.bodyBytes = 256 << 10
     let access = AccessPolicy(
       options.token.map { .renewedToken($0) } ?? .none,
-      tokenRule: options.tokenRule ?? (options.token == nil ? .usual(on: options.address) : .always),
+      tokenRule: options.tokenRule ?? (options.token == nil ? .public : .always),
       hosts: options.hosts, publicPaths: ["/health/live"], ownPagesOnly: ["api"])
     let server = try HTTPServer(
       loop: loop, address: options.address, port: options.port, limits: limits, access: access)

@@ -20,7 +20,7 @@ public struct GatewayOptions: Sendable {
   public var login: AppLogin?
   /// What makes the user of such a token a moderator.
   public var moderatorClaims: [RoleClaim] = []
-  /// Which requests need a token. Nil for the usual rule of the address.
+  /// Which requests need a token. Nil for the usual rule of the address and the host names.
   public var tokenRule: TokenRule?
   /// Whether public posts and profiles can be read without a token.
   public var admitsVisitors = false
@@ -39,7 +39,7 @@ public struct GatewayOptions: Sendable {
   public var localDashboard: String?
 
   /// The rule that applies.
-  public var effectiveTokenRule: TokenRule { tokenRule ?? .usual(on: address) }
+  public var effectiveTokenRule: TokenRule { (tokenRule ?? .public).applied(on: address, hosts: hosts) }
 
   /// Whether `streamsocial up` has started it for this machine alone, without authentication.
   var isLocalDevelopment: Bool {

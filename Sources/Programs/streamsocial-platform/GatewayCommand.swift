@@ -33,8 +33,7 @@ enum GatewayCommand {
       Example(
         "streamsocial-platform gateway --address 0.0.0.0 --host social.example",
         "for the whole network; clients need tokens"),
-      Example(
-        "streamsocial-platform gateway --host social.example --tokens always", "behind a proxy on this machine"),
+      Example("streamsocial-platform gateway --host social.example", "behind a proxy on this machine"),
     ]
   ) { arguments in
     CommandConfig.logLogins(of: "gateway")
@@ -141,8 +140,7 @@ enum GatewayCommand {
     options.servesStreams = arguments[GatewayAccess.streams] == "on"
     options.moderatorClaims = arguments[GatewayAccess.jwtModerators].compactMap { RoleClaim($0) }
     options.admitsVisitors = arguments[GatewayAccess.visitors]
-    let hasKeys = arguments.has(GatewayAccess.keyFile) || options.login != nil || options.admitsVisitors
-    options.tokenRule = .init(rawValue: arguments[GatewayAccess.tokens]) ?? (hasKeys ? .always : nil)
+    options.tokenRule = .init(rawValue: GatewayAccess.tokenRule(arguments))
     do { options.tokenKey = try TokenCommand.followKey(arguments) } catch {
       // A full disk or a damaged key must not lock out those who need no token.
       guard options.effectiveTokenRule != .always else { throw error }

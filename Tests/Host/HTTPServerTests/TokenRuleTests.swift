@@ -8,7 +8,7 @@ import Testing
   private static let local: Headers = [("Host", "127.0.0.1:8081")]
 
   private func check(
-    _ rule: TokenRule, address: String = "127.0.0.1", hosts: [String] = ["social.example", "localhost", "platform"]
+    _ rule: TokenRule, address: String = "127.0.0.1", hosts: [String] = ["localhost"]
   ) throws -> AccessCheck {
     let policy = AccessPolicy(
       .tokens { $0 == "good" ? "7" : nil }, tokenRule: rule, hosts: hosts, publicPaths: ["/health"])
@@ -51,24 +51,22 @@ import Testing
     #expect(try answer(check(.optional), headers).status == 200)
   }
 
-  @Test func publicNamesNeedAToken() throws {
-    let check = try check(.public)
+  @Test func aServerForItsOwnMachineNeedsNoToken() throws {
     for host in ["127.0.0.1:8081", "[::1]:8081", "LOCALHOST:9000"] {
-      #expect(try answer(check, [("Host", host)]).status == 200, "\(host)")
-      #expect(try answer(self.check(.always), [("Host", host)]).status == 401, "\(host)")
+      #expect(try answer(check(.public), [("Host", host)]).status == 200, "\(host)")
+      #expect(try answer(check(.always), [("Host", host)]).status == 401, "\(host)")
     }
-    for host in ["social.example", "Social.Example:8081", "platform"] {
-      #expect(try answer(check, [("Host", host)]).status == 401, "\(host)")
-    }
-    #expect(try answer(check, [("Host", "social.example")], "GET", "http://localhost:8081/a").status == 401)
-    #expect(try answer(check, Self.local, "GET", "http://social.example/a").status == 401)
   }
 
-  @Test func containersCallEachOtherByNamesWithoutADot() throws {
-    let check = try check(.public, address: "0.0.0.0")
-    for (host, status) in [("platform:8081", 200), ("10.1.2.3:8081", 401), ("social.example", 401), ("other", 421)] {
-      #expect(try answer(check, [("Host", host)]).status == status, "\(host)")
+  @Test(arguments: [("127.0.0.1", "social.example"), ("127.0.0.1", "platform:8081"), ("0.0.0.0", "localhost")])
+  func noHostOpensAServerThatOthersCanReach(address: String, name: String) throws {
+    let check = try check(.public, address: address, hosts: [name])
+    for host in ["127.0.0.1:8081", "localhost:8081", "[::1]:8081", name] {
+      #expect(try answer(check, [("Host", host)]).status == 401, "\(host)")
+      #expect(try answer(check, [("Host", host)], "GET", "http://localhost:8081/a").status == 401, "\(host)")
+      #expect(try answer(check, [("Host", host), ("Authorization", "Bearer good")]).status == 200, "\(host)")
     }
+    #expect(try answer(check, [], isHTTP10: true).status == 401)
   }
 
   @Test func aPlainProxyPassOfNginxIsNoticed() throws {
@@ -82,7 +80,7 @@ import Testing
     for method in ["GET", "OPTIONS"] {
       #expect(try answer(check(.always), [], method, "/health", isHTTP10: true).status == 200)
     }
-    #expect(try answer(check(.public), [], isHTTP10: true).status == 401)
+    #expect(try answer(check(.public, hosts: ["social.example"]), [], isHTTP10: true).status == 401)
     #expect(try answer(check(.public, hosts: []), [], isHTTP10: true).status == 200)
   }
 
@@ -108,7 +106,7 @@ import Testing
     #expect(try answer(check, Self.local).status == 200)
     #expect(try answer(check, Self.local + [("Via", "1.1 proxy"), ("Authorization", "Bearer any")]).status == 401)
     #expect(throws: HTTPServerError.tokenRequired(address: "0.0.0.0")) {
-      try AccessCheck(AccessPolicy(tokenRule: .usual(on: "0.0.0.0")), address: "0.0.0.0", port: 8081)
+      try AccessCheck(AccessPolicy(tokenRule: .public), address: "0.0.0.0", port: 8081)
     }
   }
 }

@@ -1,4 +1,5 @@
 import CommandLineTool
+import KafkaClient
 
 /// The options that say who can use the gateway. `up` and `platform` pass them on to it.
 public enum GatewayAccess {
@@ -6,7 +7,8 @@ public enum GatewayAccess {
     "address", "ADDRESS", default: "127.0.0.1",
     help: "The address that the gateway listens on; on any but loopback, every request needs a token"
   ).alsoCalled("--gateway-address")
-  public static let hosts = hostOption(help: "Another host name that clients use for the gateway")
+  public static let hosts = hostOption(
+    help: "Another host name that clients use for the gateway; with any but localhost, every request needs a token")
   public static let origins = checked(
     Option.repeated("origin", "URL", help: "Allow pages of this site to use the API, such as https://app.example"),
     "must be a site without a path, such as https://app.example"
@@ -74,6 +76,16 @@ public enum GatewayAccess {
       path: arguments.path)
   }
 
+  /// The value of `--tokens`. Without it, `always` for a gateway that has keys, or whose brokers would not serve its
+  /// clients directly. Otherwise empty.
+  package static func tokenRule(_ arguments: Arguments) -> String {
+    guard !arguments.has(tokens) else { return arguments[tokens] }
+    let hasKeys = [keyFile.spec, jwtKeys.spec, jwtSecrets.spec, visitors.spec].contains {
+      arguments.has(named: $0.name)
+    }
+    return hasKeys || ClientSecurity.ofThisProcess.authenticates ? "always" : ""
+  }
+
   /// The options that were given, as arguments for another process.
   public static func words(_ arguments: Arguments) -> [String] {
     let single = [address, tokens, keyFile, jwtIssuer, jwtUserClaim, streams].filter(arguments.has)
@@ -95,8 +107,9 @@ public enum GatewayAccess {
   public static func tokensOption(keyOption: String) -> Option<String> {
     var option = Option.choice(
       "tokens", ["always", "public", "optional"], default: "",
-      help: "Which requests need a token: all; those that are forwarded or for a public host name; or none, behind a "
-        + "proxy that authenticates users (default: public on loopback without \(keyOption), else always)")
+      help: "Which requests need a token: all; only forwarded ones, on loopback without a public --host; or none, "
+        + "behind a proxy that authenticates users (default: always, except on loopback without a public --host, "
+        + "\(keyOption) or credentials for the brokers)")
     option.spec.defaultText = nil
     return option
   }
@@ -105,7 +118,7 @@ public enum GatewayAccess {
   public static func explanation(ofTokens rule: String) -> String? {
     [
       "always": "Every request needs a token.",
-      "public": "Direct requests for a local name need no token; those through a proxy or for a public name need one.",
+      "public": "Requests from this machine need no token; those through a proxy need one.",
       "optional": "No request needs a token, so only a proxy that logs users in may reach this port.",
     ][rule]
   }

@@ -15,6 +15,8 @@ public struct PlatformOptions: Sendable, Equatable {
   public var gatewayAddress = "127.0.0.1"
   /// More arguments for the gateway: `GatewayAccess.words`.
   public var gatewayWords: [String] = []
+  /// The gateway's `--token-key`. Nil for the key in the platform's directory.
+  public var tokenKeyFile: String?
   /// The consumers' options.
   public var consumerWords: [String] = []
   /// The eraser's options. Nil for a platform without one.
@@ -37,20 +39,6 @@ public struct PlatformOptions: Sendable, Equatable {
   public var url: String? {
     let address = ["0.0.0.0": "127.0.0.1", "::": "::1"][gatewayAddress] ?? gatewayAddress
     return gatewayPort.map { "http://\(address.contains(":") ? "[\(address)]" : address):\($0)" }
-  }
-
-  /// Who needs a token, and the command that creates one. Empty if the gateway has only its defaults.
-  public var tokenAdvice: [String] {
-    guard !gatewayWords.isEmpty else { return [] }
-    func given(_ option: Option<String>) -> String? {
-      gatewayWords.drop { $0 != "--\(option.spec.name)" }.dropFirst().first
-    }
-    let program = (try? Executables.path(PlatformProgram.executable)) ?? PlatformProgram.executable
-    let key = given(GatewayAccess.keyFile).map { "--token-key \(Shell.word($0))" }
-    let command = "\(Shell.word(program)) token --user 7 \(key ?? "--data-dir \(Shell.word(dataDirectory))")"
-    let rule = GatewayAccess.explanation(ofTokens: given(GatewayAccess.tokens) ?? "")
-    let visitors = gatewayWords.contains("--visitors") ? "Visitors can read public posts without a token." : nil
-    return [rule, visitors].compactMap(\.self) + ["To create a token for a user:", "  \(command)"]
   }
 }
 
@@ -188,6 +176,7 @@ public final class LocalPlatform: LocalService {
   public var status: PlatformStatus {
     var status = PlatformStatus(url: url, state.withLock { $0.processes }.map { .init($0) })
     status.bootstrapServers = servers
+    status.tokenKeyFile = options.tokenKeyFile
     status.isStopping = state.withLock { $0.isStopping }
     return status
   }

@@ -31,6 +31,8 @@ public struct PlatformStatus: Sendable, Equatable {
   public var processes: [Process]
   /// Its brokers. Nil if the supervisor is of a version that does not tell.
   public var bootstrapServers: String?
+  /// The gateway's `--token-key`. Nil for the key in the platform's directory.
+  public var tokenKeyFile: String?
   /// It is shutting down, so its processes end on purpose.
   public var isStopping = false
 
@@ -52,6 +54,7 @@ public struct PlatformStatus: Sendable, Equatable {
     }
     var status = PlatformStatus(url: json["url"]?.string, processes)
     status.bootstrapServers = json["bootstrap_servers"]?.string
+    status.tokenKeyFile = json["token_key_file"]?.string
     status.isStopping = json["stopping"]?.bool ?? false
     return status
   }
@@ -59,7 +62,7 @@ public struct PlatformStatus: Sendable, Equatable {
   public var json: JSON {
     [
       "url": url.json,
-      "bootstrap_servers": bootstrapServers.json, "stopping": .bool(isStopping),
+      "bootstrap_servers": bootstrapServers.json, "stopping": .bool(isStopping), "token_key_file": tokenKeyFile.json,
       "processes": .array(
         processes.map { process in
           [

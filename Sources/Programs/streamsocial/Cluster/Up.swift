@@ -141,7 +141,7 @@ enum Up {
           if let failure {
             say("the platform does not accept posts: \(failure)")
           } else {
-            PlatformCommand.announce(options)
+            PlatformCommand.announce(options, arguments)
           }
           Terminal.print("Ctrl-C ends it.")
         })
@@ -161,7 +161,7 @@ enum Up {
       do throws(ClusterError) { _ = try await SupervisorDirectory(options.dataDirectory).ask("wait") } catch {
         throw ClusterError(error.kind, "the cluster runs, but the platform does not accept posts: \(error)")
       }
-      PlatformCommand.announce(try PlatformCommand.options(arguments, servers: "", port: gatewayPort))
+      PlatformCommand.announce(try PlatformCommand.options(arguments, servers: "", port: gatewayPort), arguments)
     }
   }
 
@@ -213,6 +213,9 @@ enum Up {
     let dashboard = ClusterDirectory(options.dataDirectory).dashboardURL
     let behind = counts?.behind ?? 0
     Terminal.print("\(table.rendered())\n\nDashboard: \(dashboard ?? "none")")
+    if let dashboard, DashboardToken.isNeeded(beside: options) {
+      Terminal.print(DashboardToken.advice(url: dashboard, directory: options.dataDirectory))
+    }
     if let counts, behind > 0 {
       Terminal.print(
         "Replicas still catching up: \(behind) of \(counts.all). Clients can use the cluster, but do not stop a broker "

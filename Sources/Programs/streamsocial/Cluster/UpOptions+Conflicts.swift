@@ -11,7 +11,7 @@ extension UpOptions {
     case DashboardHost.port.spec.name:
       return saved.value == "0" && typed[DashboardHost.allowActions]
     case tokens.spec.name:
-      return saved.value != "always" && isChanged(anyOf: Self.implyingTokens)
+      return saved.value != "always" && (isChanged(anyOf: Self.implyingTokens) || becomesSecure)
     case GatewayAccess.address.spec.name:
       return isChanged(anyOf: [tokens.spec]) && typed[tokens] != "always"
     case GatewayAccess.visitors.spec.name:
@@ -24,8 +24,12 @@ extension UpOptions {
   /// The options that make `--tokens always` the default.
   private static let implyingTokens = [
     GatewayAccess.address.spec, GatewayAccess.keyFile.spec, GatewayAccess.jwtKeys.spec, GatewayAccess.jwtSecrets.spec,
-    GatewayAccess.visitors.spec,
+    GatewayAccess.visitors.spec, GatewayAccess.hosts.spec,
   ]
+
+  private var becomesSecure: Bool {
+    typed[SharedOptions.secure] && !ClusterSecurity.isUsed(in: typed[SharedOptions.dataDirectory])
+  }
 
   private func isChanged(anyOf specs: [OptionSpec]) -> Bool {
     given.contains { specs.map(\.name).contains($0.option) && !previous.entries.contains($0) }

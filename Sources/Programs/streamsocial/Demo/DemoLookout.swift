@@ -43,7 +43,11 @@ final class DemoLookout: Sendable {
         beside: cluster, arguments, say: say, control: { await DemoControl.answer($0, cluster) })
       guard let dashboard else { return }
       host.withLock { $0 = (dashboard, cluster) }
-      if arguments[SharedOptions.output] != "json", let url = dashboard.url { say("Dashboard: \(url)") }
+      guard arguments[SharedOptions.output] != "json", let url = dashboard.url else { return }
+      say("Dashboard: \(url)")
+      if DashboardToken.isNeeded(beside: cluster.options) {
+        say(DashboardToken.advice(url: url, directory: cluster.options.dataDirectory))
+      }
     } catch {
       say("no dashboard: \(error)")
     }

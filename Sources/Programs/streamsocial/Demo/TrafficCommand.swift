@@ -12,6 +12,9 @@ enum TrafficCommand {
   static let gateway = Option.text(
     "gateway", "URL", default: "http://127.0.0.1:8081",
     help: "The platform's address (default: the platform in --data-dir, or http://127.0.0.1:8081)", showsDefault: false)
+  static let tokenFile = Option.text(
+    "token-file", "FILE", kind: .path,
+    help: "A server's token for --gateway (default: a new one for the platform in --data-dir)")
   static let rate = Option.integer("rate", in: 1...10_000, default: 200, help: "Events per second")
   static let duration = Option.integer(
     "duration", in: 0...86_400, default: 0, help: "Seconds to run; 0: until interrupted")
@@ -25,7 +28,8 @@ enum TrafficCommand {
       cannot be ruled out.
       """,
     options: [
-      gateway.spec, SharedOptions.dataDirectory.spec, rate.spec, duration.spec, Demo.seed.spec, Demo.userIDs.spec,
+      gateway.spec, tokenFile.spec, SharedOptions.dataDirectory.spec, rate.spec, duration.spec, Demo.seed.spec,
+      Demo.userIDs.spec,
     ],
     examples: [
       Example("streamsocial traffic", "200 events a second until Ctrl-C"),
@@ -33,6 +37,9 @@ enum TrafficCommand {
     ]
   ) { arguments in
     let url = try await url(arguments)
+    let running = await PlatformStatus.ofDirectory(arguments[SharedOptions.dataDirectory])
+    let local = running?.url == url ? running : nil
+    let token = try await token(for: local, arguments)
     let seconds = arguments[duration]
     let userIDs = await userIDs(behind: url, arguments)
     let now = WallClock.milliseconds
@@ -41,7 +48,7 @@ enum TrafficCommand {
     ).acting(as: userIDs)
     // The number of an event has 32 bits.
     let count = seconds == 0 ? Int(UInt32.max) : seconds * arguments[rate]
-    let crowd = Crowd(traffic, count: count) { post($0, to: url) }
+    let crowd = Crowd(traffic, count: count) { post($0, to: url, token: token, isLocal: local != nil) }
     let stopped = Signals.terminationFlag()
     let line = Mutex(ProgressLine())
     let total = await WorkerThread.run {
@@ -70,9 +77,24 @@ enum TrafficCommand {
     return .reserved
   }
 
-  private static func post(_ body: [UInt8], to url: String) -> Crowd.Reply {
+  /// `local` is the gateway's platform, if it runs in `--data-dir`.
+  private static func token(for local: PlatformStatus?, _ arguments: Arguments) async throws -> String? {
+    if arguments.has(tokenFile) {
+      guard let token = LocalFiles.read(arguments[tokenFile])?.split(whereSeparator: \.isWhitespace).first else {
+        throw UsageError("--token-file: \(arguments[tokenFile]) is empty or unreadable", path: arguments.path)
+      }
+      return String(token)
+    }
+    guard let local else { return nil }
+    let tokens = GatewayTokens(dataDirectory: arguments[SharedOptions.dataDirectory], keyFile: local.tokenKeyFile)
+    return try await tokens.serverToken()
+  }
+
+  private static func post(_ body: [UInt8], to url: String, token: String?, isLocal: Bool) -> Crowd.Reply {
     var request = WebRequest(url: "\(url)/v1/events", patience: .seconds(15))
     request.headers = ["Content-Type: application/json"]
+    if let token { request.headers.append("Authorization: Bearer \(token)") }
+    request.usesProxies = !isLocal
     request.body = body
     request.answerBytesMax = 1 << 20
     do throws(WebRequest.Failure) {

@@ -2,16 +2,18 @@ import ClusterHost
 import CommandLineTool
 import Dashboard
 import HTTPServer
+import KafkaClient
 import Monitor
 
 /// `streamsocial dashboard`: watches any Kafka cluster and serves the page.
 enum DashboardCommand {
   static let address = Option.text(
-    "dashboard-address", "ADDRESS", default: "127.0.0.1", help: "The address to listen on; any but loopback needs --token-file")
+    "dashboard-address", "ADDRESS", default: "127.0.0.1", help: "The address to listen on; on any but loopback, visitors need a token")
   static let hosts = GatewayAccess.hostOption(help: "Another host name that browsers use for the dashboard")
   static let tokens = GatewayAccess.tokensOption(keyOption: "--token-file")
   static let tokenFile = Option.text(
-    "token-file", "FILE", default: "", kind: .path, help: "A file with the token that visitors need")
+    "token-file", "FILE", default: "", kind: .path,
+    help: "A file with the token that visitors need (default: DIR/dashboard-token, created when one is needed)")
 
   static let command: Command = Command(
     "dashboard", summary: "Monitor any Kafka cluster in the browser",
@@ -29,17 +31,21 @@ enum DashboardCommand {
       Example(
         "streamsocial dashboard -b kafka-1:9092,kafka-2:9092 --metrics-url 1=http://kafka-1:9404/metrics",
         "another cluster, with the metrics of broker 1"),
-      Example("(umask 077; head -c 24 /dev/urandom | base64 > dashboard-token)", "creates a token for the next example"),
       Example(
-        "streamsocial dashboard --dashboard-address 0.0.0.0 --token-file dashboard-token --host board.example",
-        "a dashboard for the whole network"),
+        "streamsocial dashboard --dashboard-address 0.0.0.0 --host board.example",
+        "a dashboard for the whole network; visitors need its token"),
     ]
   ) { arguments in
     CommandConfig.logLogins(of: "dashboard")
     let monitoring = try await monitoring(arguments)
-    let host = try DashboardHost.start(monitoring, try serving(arguments, monitoring.bootstrapServers))
+    let options = try serving(arguments, monitoring.bootstrapServers)
+    let host = try DashboardHost.start(monitoring, options)
     if let url = host.url { Terminal.print("Dashboard: \(url)") }
-    if let rule = GatewayAccess.explanation(ofTokens: arguments[tokens]) { Terminal.print(rule) }
+    if let url = host.url, options.token != nil, !arguments.has(tokenFile) {
+      Terminal.print(DashboardToken.advice(url: url, directory: arguments[SharedOptions.connectDirectory]))
+    } else if let rule = GatewayAccess.explanation(ofTokens: options.tokenRule?.rawValue ?? ""), arguments.has(tokens) {
+      Terminal.print(rule)
+    }
     Terminal.print("Ctrl-C ends it.")
     await Signals.termination()
     host.stop()
@@ -52,15 +58,11 @@ enum DashboardCommand {
     options.address = arguments[address]
     options.hosts = arguments[hosts]
     options.allowsActions = arguments[DashboardHost.allowActions]
-    let token = try Alerting.secret(tokenFile, arguments) { line in
-      guard AccessPolicy.Authentication.isFit(token: String(decoding: line, as: UTF8.self)) else {
-        throw HTTPServerError.tokenUnfit
-      }
-    }
-    if let token { options.token = { String(decoding: token(), as: UTF8.self) } }
-    options.tokenRule = TokenRule(rawValue: arguments[tokens])
-    guard options.token != nil || options.tokenRule != .always else {
-      throw UsageError("--tokens always needs --token-file FILE", path: arguments.path)
+    options.token = try DashboardToken.given(by: tokenFile, arguments)
+    let usual: TokenRule = options.token != nil || ClientSecurity.ofThisProcess.authenticates ? .always : .public
+    options.tokenRule = (TokenRule(rawValue: arguments[tokens]) ?? usual).applied(on: options.address, hosts: options.hosts)
+    if options.token == nil, options.tokenRule == .always {
+      options.token = try DashboardToken.generated(in: arguments[SharedOptions.connectDirectory])
     }
     return options
   }

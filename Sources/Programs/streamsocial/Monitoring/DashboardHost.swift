@@ -38,14 +38,6 @@ final class DashboardHost: Sendable {
     } catch {
       switch error {
       case .portTaken(let address, let port): throw PortTaken(address: address, port: port)
-      case .tokenRequired(let address):
-        throw UsageError(
-          """
-          other machines can reach \(address), so visitors of the dashboard need a token. Create a token file that \
-          only you can read, and name it:
-            (umask 077; head -c 24 /dev/urandom | base64 > dashboard-token)
-            \(Shell.command("dashboard")) --dashboard-address \(address) --token-file dashboard-token …
-          """, path: ["streamsocial", "dashboard"])
       default: throw error
       }
     }
@@ -103,11 +95,14 @@ final class DashboardHost: Sendable {
 
   private static func serving(
     _ cluster: LocalCluster, _ arguments: Arguments, control: @escaping @Sendable (String) async -> String
-  ) -> DashboardOptions {
+  ) throws -> DashboardOptions {
     var options = DashboardOptions(bootstrapServers: cluster.bootstrapServers)
     options.port = UInt16(clamping: arguments[port])
     options.engine = cluster.options.engine.rawValue
     options.allowsActions = arguments[allowActions]
+    if DashboardToken.isNeeded(beside: cluster.options) {
+      options.token = try DashboardToken.generated(in: cluster.options.dataDirectory)
+    }
     options.controlBroker = { action, broker in
       let answer = await control("\(action.rawValue) \(broker)")
       if let reason = ControlAnswer.refusal(in: answer) { throw ActionRefused(reason: reason) }

@@ -2,6 +2,7 @@ import ClusterHost
 import CommandLineTool
 import Consumers
 import Database
+import HTTPServer
 import JSON
 import KafkaClient
 import Libc
@@ -39,7 +40,7 @@ enum PlatformCommand {
       Example("streamsocial platform -b kafka-1:9092,kafka-2:9092", "the page is on http://127.0.0.1:8081"),
       Example("streamsocial platform", "for the cluster in ./.streamsocial, if it runs without a platform"),
       Example("streamsocial platform -b kafka-1:9092 --database postgresql://social@db1,db2/social", "on each machine"),
-      Example("streamsocial platform --host social.example --tokens always", "behind a proxy on this machine"),
+      Example("streamsocial platform --host social.example", "behind a proxy on this machine"),
     ]
   ) { arguments in
     try GatewayAccess.checkLogin(arguments)
@@ -54,7 +55,7 @@ enum PlatformCommand {
       ] + options.gatewayWords + (arguments[ResultOptions.partialLog] ? ["--partial-log"] : [])
       words += try EraseCommand.passedOn(arguments) + options.consumerWords
       try await DetachedSupervisor.start(words, dataDirectory: options.directory.path)
-      announce(options)
+      announce(options, arguments)
       return await reportExits(in: options.dataDirectory, Up.policy(arguments))
     }
     // Fail here if the cluster does not answer. Otherwise only the logs of the processes would say so.
@@ -70,7 +71,7 @@ enum PlatformCommand {
     let platform = try platform(options, arguments)
     platform.supervise(Up.policy(arguments), say: Up.say)
     let step = Supervisor.Step(platform) { _ in
-      announce(options)
+      announce(options, arguments)
       Terminal.print("Ctrl-C ends it.")
     }
     try await Supervisor([step], say: Up.say).run()
@@ -110,6 +111,7 @@ enum PlatformCommand {
       groups: Sink.allCases.map(\.rawValue))
     options.gatewayAddress = arguments[GatewayAccess.address]
     options.gatewayWords = GatewayAccess.words(arguments)
+    if arguments.has(GatewayAccess.keyFile) { options.tokenKeyFile = LocalFiles.fromRoot(arguments[GatewayAccess.keyFile]) }
     options.eraserWords = try EraseCommand.eraserWords(arguments)
     if let days = ResultOptions.notificationRetentionDays(arguments) {
       options.consumerWords = ["--\(ResultOptions.notificationRetention.spec.name)", "\(days)"]
@@ -178,9 +180,15 @@ enum PlatformCommand {
     return policy == .never && processes.contains { $0.unaskedEnds > 0 } ? .unhealthy : .success
   }
 
-  static func announce(_ options: PlatformOptions) {
+  static func announce(_ options: PlatformOptions, _ arguments: Arguments) {
     let traffic = ClusterPlace.directory(options.dataDirectory).command("traffic")
     Terminal.print("\nSocial platform: \(options.url ?? "none")\nTo simulate its users:\n  \(traffic)")
-    for line in options.tokenAdvice { Terminal.print(line) }
+    let stated = TokenRule(rawValue: GatewayAccess.tokenRule(arguments))
+    let rule = (stated ?? .public).applied(on: options.gatewayAddress, hosts: arguments[GatewayAccess.hosts])
+    guard rule == .always || !options.gatewayWords.isEmpty else { return }
+    if let explanation = GatewayAccess.explanation(ofTokens: rule.rawValue) { Terminal.print(explanation) }
+    if arguments[GatewayAccess.visitors] { Terminal.print("Visitors can read public posts without a token.") }
+    let tokens = GatewayTokens(dataDirectory: options.dataDirectory, keyFile: options.tokenKeyFile)
+    Terminal.print("To create a token for a user:\n  \(tokens.exampleCommand)")
   }
 }
