@@ -26,6 +26,7 @@ public final class BrokerProcess {
     controlLoop.showsDeathFirst = true
     dataLoop = try EventLoop()
     try Self.makeDirectories(configuration.logDirectory)
+    PrivateFolder.tighten(configuration.logDirectory)
     lock = try LockedDirectory(configuration.logDirectory)
     let files = PosixFileSystem(pinning: configuration.logDirectory)
     let metrics = try configuration.metricsListener.map { address in
