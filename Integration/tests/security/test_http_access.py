@@ -1,6 +1,7 @@
 """The gateway and the dashboard do not lend their credentials for the brokers to their own clients."""
 
 import os
+import re
 import subprocess
 
 import pytest
@@ -32,7 +33,13 @@ def test_a_secure_cluster_needs_tokens(secure):
     assert statuses(secure.ports.gateway, "/v1/me", server_token(secure.directory)) == [401, 200]
     token = (secure.directory / "dashboard-token").read_text()
     assert statuses(secure.ports.dashboard, "/api/v1/about", token) == [401, 200]
-    assert token.strip() not in (secure.directory / "supervisor.log").read_text()
+
+
+def test_up_prints_no_secret(secure):
+    password = re.search('password="(.*)"', (secure.directory / "client.properties").read_text())[1]
+    token = (secure.directory / "dashboard-token").read_text().strip()
+    printed = (secure.directory / "supervisor.log").read_text()
+    assert "client.properties" in printed and password not in printed and token not in printed
 
 
 def test_traffic_gets_its_own_token(secure):

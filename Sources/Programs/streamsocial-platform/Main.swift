@@ -34,7 +34,7 @@ struct StreamSocialPlatform {
     // Only the owner may read the views.
     umask(0o077)
     let code = await Program.run(
-      CommandConfig.added(to: root), version: version, Array(CommandLine.arguments.dropFirst()))
+      CommandConfig.added(to: root), version: version, SecretArguments.takeOwn())
     endProcess(code.rawValue)
   }
 }

@@ -44,7 +44,7 @@ public enum NotifyOptions {
       ? "--notify-secret: \(arguments[secret]) must be readable, and \(rule)"
       : "--notify-url needs --notify-secret FILE"
     throw UsageError(
-      "\(problem). This makes such a file:\n  echo \"\(prefix)$(openssl rand -base64 32)\" > notify.secret",
+      "\(problem). This makes such a file:\n  (umask 077; echo \"\(prefix)$(openssl rand -base64 32)\" > notify.secret)",
       path: arguments.path)
   }
 

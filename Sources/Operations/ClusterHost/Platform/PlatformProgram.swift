@@ -20,11 +20,12 @@ struct PlatformProgram: ManagedProgram {
 
   func command() throws(ClusterError) -> ChildProcess.Command {
     let dashboard = options.localDashboard.map { [(PlatformOptions.dashboardVariable, $0)] } ?? []
-    return ChildProcess.Command(
+    let command = ChildProcess.Command(
       try Executables.path(Self.executable),
       arguments + ["-b", servers(), "--data-dir", options.dataDirectory, "--create-topics"],
       // It starts a new file when this one is full.
       environment: [("STREAMSOCIAL_LOG_FILE", logFile)] + dashboard, outputFile: logFile, hasInputPipe: true)
+    return SecretArguments.hiding(command)
   }
 
   func isUp() async -> Bool { await isReady?() ?? true }

@@ -12,13 +12,6 @@ public struct ClusterSecurity: Sendable {
   /// The file with the properties that Kafka's clients need for the cluster in a directory.
   public static func clientFile(in directory: String) -> String { "\(directory)/client.properties" }
 
-  /// The properties that a client of that cluster needs, without the addresses. Nil if the cluster is not secure.
-  public static func clientLines(in directory: String) -> (text: String, file: String)? {
-    let file = clientFile(in: directory)
-    guard let text = LocalFiles.read(file) else { return nil }
-    return (PropertiesFile.text(text, setting: serversName, to: nil).trimmedAsInJava, file)
-  }
-
   /// Whether the cluster in a directory is secure. If `client.properties` is lost, it must not let everybody in, so any
   /// node's certificate also counts, and so do settings that name one.
   package static func isUsed(in directory: String) -> Bool {

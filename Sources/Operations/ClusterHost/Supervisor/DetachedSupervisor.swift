@@ -17,9 +17,9 @@ public enum DetachedSupervisor {
     let log = "\(dataDirectory)/supervisor.log"
     // Clear the log, so that it has only errors of this start.
     try LocalFiles.write("", to: log, durable: false)
-    let process = try ChildProcess(
-      ChildProcess.Command(
-        try LocalFiles.ownExecutable(), words, environment: [(variable, "1")], outputFile: log, isDetached: true))
+    let command = ChildProcess.Command(
+      try LocalFiles.ownExecutable(), words, environment: [(variable, "1")], outputFile: log, isDetached: true)
+    let process = try ChildProcess(SecretArguments.hiding(command))
     let outcome = try await Waiting.until(.seconds(300), every: .milliseconds(5)) { () throws(ClusterError) -> Bool? in
       if directory.processID == process.processID { return true }
       return process.exit == nil ? nil : false

@@ -87,7 +87,7 @@ enum Operate {
     commands.directory = directory
     commands.clientProperties = CommandConfig.words
     // With --bootstrap-servers, commands do not look for a file in the cluster's directory.
-    if let directory, isSecure || ClusterSecurity.clientLines(in: directory) != nil {
+    if let directory, isSecure || ClusterSecurity.isUsed(in: directory) {
       commands.clientProperties = " --command-config \(Shell.word(ClusterSecurity.clientFile(in: directory)))"
     }
     return commands

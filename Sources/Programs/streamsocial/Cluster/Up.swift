@@ -201,9 +201,9 @@ enum Up {
       ])
     }
     let seconds = Double(time.components.seconds) + Double(time.components.attoseconds) / 1e18
-    if let lines = ClusterSecurity.clientLines(in: options.dataDirectory) {
-      Terminal.print("\nClients must authenticate. They need these properties, which are also in \(lines.file):\n")
-      Terminal.print(lines.text.split(separator: "\n").map { "  \($0)" }.joined(separator: "\n") + "\n")
+    if ClusterSecurity.isUsed(in: options.dataDirectory) {
+      let file = ClusterSecurity.clientFile(in: options.dataDirectory)
+      Terminal.print("\nClients must authenticate. The administrator's properties are in \(file)\n")
       do throws(BrokerError) { _ = try await Admin.connect(to: addresses.joined(separator: ",")) } catch {
         say("these properties do not work: \(error). See docs/guides/security.md#a-lost-password")
       }

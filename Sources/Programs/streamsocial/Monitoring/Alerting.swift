@@ -31,8 +31,7 @@ enum Alerting {
     try applySettings(arguments, to: &options)
     options.webhooks = try arguments[webhook].map { text in
       guard let target = WebhookTarget(text) else {
-        throw UsageError(
-          "--webhook must have the form https://host[:port]/path or http://…; got “\(text)”", path: arguments.path)
+        throw UsageError("--webhook must have the form https://host[:port]/path or http://…", path: arguments.path)
       }
       return target
     }
