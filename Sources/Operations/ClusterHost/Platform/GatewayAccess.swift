@@ -5,8 +5,7 @@ import KafkaClient
 public enum GatewayAccess {
   public static let address = Option.text(
     "address", "ADDRESS", default: "127.0.0.1",
-    help: "The address that the gateway listens on; on any but loopback, every request needs a token"
-  ).alsoCalled("--gateway-address")
+    help: "The address that the gateway listens on; on any but loopback, every request needs a token")
   public static let hosts = hostOption(
     help: "Another host name that clients use for the gateway; with any but localhost, every request needs a token")
   public static let origins = checked(
