@@ -72,6 +72,7 @@ class Demo:
 
     def __init__(self, rate: int, seconds: int, *options: object) -> None:
         words = [str(word) for word in (PROGRAM, "demo", "--rate", rate, "--duration", seconds, "-o", "json", *options)]
+        words += ["--user-ids", "low", "--force"]
         self.process = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
 
     @staticmethod
@@ -92,7 +93,7 @@ class Demo:
 def crowd(gateway_port: int, rate: int, seed: int = 1) -> Iterator[None]:
     """Simulated users who write through a gateway during the block."""
     gateway = f"http://127.0.0.1:{gateway_port}"
-    options = ["--gateway", gateway, "--rate", rate, "--seed", seed, "--user-ids", "low"]
+    options = ["--gateway", gateway, "--rate", rate, "--seed", seed, "--user-ids", "low", "--force"]
     with background(PROGRAM, "traffic", *options) as process:
         yield
         if process.poll() is not None:

@@ -1,40 +1,56 @@
 """`traffic` and `demo` never act as, or on, an app's real users."""
 
+import contextlib
 import json
 
 import pytest
 
-from support.platform.gateway import GatewayClient
+from support.commands import run
+from support.paths import PROGRAM
+from support.platform.gateway import GatewayClient, post
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
+SHORT = ["--duration", 1, "--rate", 100]
+# With 12, the demo reports that the machine was slow.
+DONE = (0, 12)
 
 
-def test_simulated_users_leave_the_low_ids_once_a_real_user_exists(start_cluster):
+def test_a_platform_with_a_real_user_is_refused_unless_forced(start_cluster):
     cluster = start_cluster(brokers=1, platform=True)
-    seen = set()
 
-    def new_users():
-        lines = set(
-            cluster.command("consume", "user-actions", "-e", "--values", "-b", cluster.bootstrap).stdout.splitlines()
-        )
-        events = [json.loads(line) for line in lines - seen]
-        seen.update(lines)
-        return {event[field] for event in events for field in ("user_id", "target_id") if field in event}
+    def users():
+        lines = cluster.command("consume", "user-actions", "-e", "--values", "-b", cluster.bootstrap).stdout
+        return [event["user_id"] for event in map(json.loads, lines.splitlines()) if "user_id" in event]
 
-    def users_of(*words):
-        # With 12, the demo reports that the machine was slow.
-        cluster.command(*words, "--duration", 1, "--rate", 100, expected=(0, 12))
-        return new_users()
-
-    traffic = ["traffic", "--data-dir", cluster.directory]
-    demo = ["demo", "--engine", "external", "-b", cluster.bootstrap, "--kill", "none"]
+    traffic = ["traffic", "--data-dir", cluster.directory, *SHORT]
+    demo = ["demo", "--engine", "external", "-b", cluster.bootstrap, "--kill", "none", *SHORT]
     for words in (traffic, demo, traffic):
-        assert max(users_of(*words)) <= 50_000
-    GatewayClient(cluster.ports.gateway).post({"type": "profile", "user_id": 1, "name": "The Bakery"})
-    assert new_users() == {1}
-    for words in (traffic, demo):
-        assert min(users_of(*words)) > 9 * 10**15
-    assert max(users_of(*traffic, "--user-ids", "low")) <= 50_000
+        cluster.command(*words, expected=DONE)
+    assert min(users()) > 9 * 10**15
+
+    GatewayClient(cluster.ports.gateway).post(post(7, "real"))
+    before = len(users())
+    elsewhere = ["traffic", "--gateway", f"http://localhost:{cluster.ports.gateway}", *SHORT]
+    for words in (traffic, demo, elsewhere):
+        assert "real users" in cluster.command(*words, expected=(1,)).stderr
+    assert len(users()) == before
+    cluster.command(*traffic, "--force")
+    assert len(users()) > before
+
+    cluster.down()
+    in_its_directory = ["demo", "--data-dir", cluster.directory, "--dashboard-port", 0, "--kill", "none", *SHORT]
+    assert "such as user 7" in cluster.command(*in_its_directory, expected=(1,)).stderr
+
+
+def test_the_demo_has_a_directory_of_its_own(tmp_path, port):
+    (tmp_path / ".streamsocial").mkdir()
+    (tmp_path / ".streamsocial" / "client.properties").write_text("security.protocol=SASL_SSL\n")
+    words = ["--brokers", 1, "--port", port, "--dashboard-port", 0, "--kill", "none", "--no-consumers", *SHORT]
+    with contextlib.chdir(tmp_path):
+        ended = run(PROGRAM, "demo", *words, limit=180)
+    assert ended.code in DONE, ended.error
+    assert (tmp_path / ".streamsocial-demo" / "demo-report.md").exists()
+    assert [file.name for file in (tmp_path / ".streamsocial").iterdir()] == ["client.properties"]
 
 
 @pytest.mark.parametrize("has_platform", [True, False])

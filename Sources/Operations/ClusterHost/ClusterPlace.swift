@@ -17,6 +17,9 @@ public enum ClusterPlace: Sendable, Equatable {
   /// The same as a directory, for commands that start and stop processes.
   public static let usualDirectory = if case .directory(let path) = usual { path } else { ".streamsocial" }
 
+  /// The default directory of `demo`, whose simulated posts must not reach the users of `up`.
+  package static let demoDirectory = ".streamsocial-demo"
+
   /// Parses a list of addresses or a directory.
   public init(_ text: String) {
     self = !text.contains("/") && ServerAddress.list(text) != nil ? .servers(text) : .directory(text)

@@ -57,7 +57,8 @@ package enum PortOwner {
       return absolute(parts.dropLast(2).joined(separator: "/"))
     case "streamsocial-platform": return value("--data-dir").map(absolute)
     case "streamsocial" where words.contains("up") || words.contains("demo"):
-      return absolute(value("--data-dir") ?? ClusterPlace.usualDirectory)
+      let usual = words.dropFirst().first == "demo" ? ClusterPlace.demoDirectory : ClusterPlace.usualDirectory
+      return absolute(value("--data-dir") ?? usual)
     default: return nil
     }
   }

@@ -12,20 +12,10 @@ package enum SimulatedUsers: String, CaseIterable, Sendable {
   /// `number` is from 1 to `Traffic.userCount`.
   func user(_ number: Int) -> UserID { UserID(number: Int64(number) + (self == .low ? 0 : Self.reservedBase)) }
 
-  static func number(of user: UserID) -> Int { Int(user.number % reservedBase) }
-}
-
-extension Event {
-  /// False for an event of `Traffic`, and for the web app's local user and sample users.
-  package var isOfRealUser: Bool {
-    // The gateway marks the bookmark that it derives from a `save` as imported.
-    if isImported, type != .bookmark { return true }
-    if user == .nobody || user.number == Traffic.pageUser || user.name.hasPrefix("sample-") { return false }
-    // A run is named by its start, so its ids repeat their own time in the bits that are otherwise random.
-    let time = id.milliseconds
-    if id == EventID(milliseconds: time, random: (UInt64(time + 1), UInt64(user.number))) { return false }
-    let identity = EventIdentity(id)
-    let longestElapsed = min(Int64(identity.sequence) * 1000, 86_400_000)
-    return !(0...longestElapsed).contains(time - Int64(identity.run))
+  /// Whether the id is one that only simulated users have.
+  package static func isReserved(_ user: UserID) -> Bool {
+    user.isNumber && user.number > reservedBase && user.number <= reservedBase + Int64(Traffic.userCount)
   }
+
+  static func number(of user: UserID) -> Int { Int(user.number % reservedBase) }
 }

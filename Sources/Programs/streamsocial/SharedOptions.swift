@@ -44,13 +44,13 @@ enum SharedOptions {
     engine.spec, brokers.spec, racks.spec, port.spec, dataDirectory.spec, brokerProperty.spec, secure.spec,
   ]
 
-  static func clusterOptions(_ arguments: Arguments) throws -> ClusterOptions {
+  static func clusterOptions(_ arguments: Arguments, directory: Option<String> = dataDirectory) throws -> ClusterOptions {
     var options = ClusterOptions()
     options.engine = EngineKind(rawValue: arguments[engine]) ?? .embedded
     options.brokerCount = arguments[brokers]
     options.rackCount = arguments[racks]
     options.portBase = arguments[port]
-    options.dataDirectory = arguments[dataDirectory]
+    options.dataDirectory = arguments[directory]
     options.isSecure = arguments[secure]
     // An existing cluster keeps its engine, size and port, unless the user gives others.
     if options.engine != .external, let present = try ClusterDirectory(options.dataDirectory).description() {

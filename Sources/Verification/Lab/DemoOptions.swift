@@ -62,8 +62,9 @@ public struct DemoOptions: Sendable, Equatable {
   public var rate = 10_000
   public var durationSeconds = 60
   public var seed: UInt64 = 1
-  /// Nil selects a range that no real user has.
-  package var userIDs: SimulatedUsers?
+  package var userIDs = SimulatedUsers.reserved
+  /// Whether it also runs on a platform with real users.
+  package var isForced = false
   public var kill = KillTarget.leader
   public var fault = DemoFault.kill
   /// The preferred leader of `content-interactions`. 0 for none.

@@ -116,8 +116,7 @@ public final class DemoRun: Sendable {
         systemEvents: standard[.systemEvents]),
       bootstrapServers: options.cluster.servers, hot: options.hotBroker, limit: Self.limit)
     result.readyMilliseconds = MonotonicClock.nanoseconds.milliseconds(since: begin)
-    let userIDs = if let chosen = options.userIDs { chosen } else { await SimulatedUsers.safe(on: options.cluster.servers) }
-    if options.userIDs == nil, userIDs == .reserved { result.notes.append(SimulatedUsers.reservedNote) }
+    if !options.isForced { try await SimulatedUsers.requireNoRealUsers(on: options.cluster.servers) }
     await pinTopics(true)
     try await consumers?.start()
     if let cluster { tell(.ready(cluster, consumers: consumers)) }
@@ -125,7 +124,7 @@ public final class DemoRun: Sendable {
     let wall = WallClock.milliseconds
     let traffic = Traffic(
       seed: options.seed, run: UInt64(clamping: wall), startMilliseconds: wall, rate: options.rate, counts: counts
-    ).acting(as: userIDs)
+    ).acting(as: options.userIDs)
     let producer = try Producer(
       bootstrapServers: options.cluster.servers, topics: SocialTopic.allCases.map(\.name),
       capacity: options.eventCount, settings: [ClientSetting("linger.ms", "1"), ClientSetting("compression.codec", "lz4")])

@@ -2,15 +2,19 @@ import KafkaClient
 import Social
 
 extension SimulatedUsers {
-  /// A longer log is not read.
-  private static let mostRecords: Int64 = 2_000_000
+  /// Throws unless the log shows that only simulated users have written to the cluster's platform.
+  package static func requireNoRealUsers(on servers: String) async throws {
+    let obstacle: String?
+    do { obstacle = try await realUsers(on: servers) } catch {
+      obstacle = "the log at \(servers) cannot be read (\(error)), so the platform may have real users"
+    }
+    if let obstacle { throw refusal(because: obstacle) }
+  }
 
-  package static let reservedNote =
-    "the cluster may have real users, so simulated users have ids from 9000000000000001 and handles that end in _sim"
-
-  /// The low ids only if the whole log shows that the cluster has no real user.
-  package static func safe(on servers: String) async -> SimulatedUsers {
-    (try? await mayHaveRealUsers(servers)) == false ? .low : .reserved
+  package static func refusal(because obstacle: String) -> LabError {
+    LabError(
+      "\(obstacle). They would see the simulated posts, which cannot be taken back. Use another --data-dir, or add "
+        + "--force if that does no harm")
   }
 
   /// Whether this is one of the first 10,000 events of a run with low ids. Their ids have the run's start and their
@@ -23,7 +27,8 @@ extension SimulatedUsers {
     return (0...Int64(identity.sequence) * 1000).contains(id.milliseconds - Int64(identity.run))
   }
 
-  private static func mayHaveRealUsers(_ servers: String) async throws -> Bool {
+  /// The evidence for real users, as a sentence. Nil if there is none.
+  private static func realUsers(on servers: String) async throws -> String? {
     let admin = try await Admin.connect(to: servers, end: .now + .seconds(15))
     // The platform may use a topic prefix.
     let topics = try await admin.broker.clusterState().topics.filter { $0.name.hasSuffix(SocialTopic.userActions.name) }
@@ -33,18 +38,21 @@ extension SimulatedUsers {
     let places = partitions.map { TopicPartition($0.topic, PartitionID($0.partition)) }
     let starts = try await admin.offsets(of: places, at: .earliest)
     let ends = try await admin.offsets(of: places, at: .latest)
-    guard !places.isEmpty, places.allSatisfy({ starts[$0] == 0 && (0...mostRecords).contains(ends[$0] ?? -1) }),
-      ends.values.reduce(0, +) <= mostRecords
-    else { return true }
+    guard !places.isEmpty, places.allSatisfy({ starts[$0] == 0 }) else {
+      return "the first events of the platform cannot be read from its log, so it may have real users"
+    }
     let filled = zip(partitions, places).filter { ends[$1] != 0 }.map(\.0)
-    guard !filled.isEmpty else { return false }
-    return try await WorkerThread.run { () throws(ClientError) in
-      var isFound = false
+    guard !filled.isEmpty else { return nil }
+    return try await WorkerThread.run { () throws(ClientError) -> String? in
+      var evidence: String?
       try LogRead.each(named: filled, bootstrapServers: servers) { record in
-        isFound = (try? Event(json: record.value ?? []))?.isOfRealUser == true
-        return !isFound
+        guard let user = (try? Event(json: record.value ?? []))?.user, user != .nobody, !isReserved(user) else {
+          return true
+        }
+        evidence = "this platform has real users, such as user \(user)"
+        return false
       }
-      return isFound
+      return evidence
     }
   }
 }

@@ -24,7 +24,7 @@ import Testing
   (["/x/streamsocial-broker", "--config", "/d/.streamsocial/broker-2/server.properties"], "/d/.streamsocial"),
   (["/x/streamsocial-platform", "gateway", "--data-dir", "/d/second"], "/d/second"),
   (["/x/streamsocial", "up", "--data-dir", "third"], "/home/third"),
-  (["/x/streamsocial", "demo"], "/home/.streamsocial"),
+  (["/x/streamsocial", "demo"], "/home/.streamsocial-demo"),
   (["/x/streamsocial-broker", "--config", "/etc/server.properties"], nil),
   (["/x/streamsocial", "dashboard"], nil),
   (["nginx"], nil),

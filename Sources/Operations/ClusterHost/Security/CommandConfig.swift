@@ -19,8 +19,9 @@ public enum CommandConfig {
       return command
     }
     command.options.append(option.spec)
+    let isDemo = command.options.contains { $0.defaultText == ClusterPlace.demoDirectory }
     command.run = { arguments in
-      try choose(arguments)
+      try choose(arguments, usual: isDemo ? .directory(ClusterPlace.demoDirectory) : .usual)
       return try await run(arguments)
     }
     return command
@@ -42,7 +43,7 @@ public enum CommandConfig {
   /// The option for suggested commands, with a leading space. Empty if the file comes from an environment variable.
   public static var words: String { choice.withLock { $0?.words } ?? "" }
 
-  private static func choose(_ arguments: Arguments) throws {
+  private static func choose(_ arguments: Arguments, usual: ClusterPlace) throws {
     let variable = environmentVariable(variable)
     if let file = arguments.has(option) ? arguments[option] : variable {
       try use(file)
@@ -50,7 +51,7 @@ public enum CommandConfig {
       return choice.withLock { $0 = Choice(words: words, servers: ClientSecurity.ofThisProcess.bootstrapServers) }
     }
     guard !arguments.has(named: "bootstrap-servers") else { return }
-    let place = arguments.text(named: "data-dir").map { ClusterPlace.directory($0) } ?? ClusterPlace.usual
+    let place = arguments.text(named: "data-dir").map { ClusterPlace.directory($0) } ?? usual
     if case .directory(let path) = place { try useFile(ofClusterIn: path) }
   }
 

@@ -14,9 +14,11 @@ enum Demo {
   static let duration = Option.integer("duration", in: 1...86_400, default: 60, help: "Seconds of traffic")
   static let seed = Option.integer("seed", default: 1, help: "The same seed gives the same events")
   static let userIDs = Option.choice(
-    "user-ids", ["auto"] + SimulatedUsers.allCases.map(\.rawValue), default: "auto",
-    help: "Ids of the simulated users. low: from 1, overwriting real users with these ids; reserved: from 9000000000000001; "
-      + "auto: low only on a cluster without real users")
+    "user-ids", SimulatedUsers.allCases.map(\.rawValue), default: SimulatedUsers.reserved.rawValue,
+    help: "Ids of the simulated users. reserved: from 9000000000000001; low: from 1, so that they count as real users")
+  static let force = Option.flag("force", help: "Also run on a platform with real users, who then see the simulated posts")
+  private static let directory = Option.text(
+    "data-dir", "DIR", default: ClusterPlace.demoDirectory, kind: .directory, help: "The directory of the demo's cluster")
   static let kill = Option.text(
     "kill", KillTarget.words.joined(separator: "|"), default: "leader",
     help: "Which broker to kill after a third of the run; it restarts after two thirds")
@@ -41,6 +43,10 @@ enum Demo {
     "partitions", in: 1...1000, default: Int(SocialTopic.userActions.partitionCount),
     help: "Number of partitions of the topic user-actions")
 
+  private static let clusterSpecs: [OptionSpec] = SharedOptions.cluster.map {
+    $0.name == directory.spec.name ? directory.spec : $0
+  }
+
   static let command: Command = Command(
     "demo", summary: "Send events, kill a broker, and prove that nothing was lost",
     discussion: """
@@ -49,13 +55,13 @@ enum Demo {
       platform's consumers. Exit codes: 0: all events are there, and recovery was quick enough; 3: the machine is too busy
       to finish; 11: an invariant is broken; 12: all events are there, but the cluster or a consumer was too slow. The
       report is demo-report.md in the data directory.
-      While the demo runs, `kill`, `pause`, `resume`, `start` and `status` work on its cluster. Processes that are down
-      at the end are started again before the check.
+      While the demo runs, `kill`, `pause`, `resume`, `start` and `status` work with its --data-dir. Processes that are
+      down at the end are started again before the check.
       """,
-    options: SharedOptions.cluster + [
+    options: clusterSpecs + [
       SharedOptions.noSync.spec, SharedOptions.sync.spec,
-      SharedOptions.bootstrapServers.spec, rate.spec, duration.spec, seed.spec, userIDs.spec, kill.spec, fault.spec,
-      hotBroker.spec, partitions.spec, groups.spec, consumers.spec, keep.spec, transactions.spec, grow.spec,
+      SharedOptions.bootstrapServers.spec, rate.spec, duration.spec, seed.spec, userIDs.spec, force.spec, kill.spec,
+      fault.spec, hotBroker.spec, partitions.spec, groups.spec, consumers.spec, keep.spec, transactions.spec, grow.spec,
       RegionsDemo.regions.spec, BucketDemo.bucket.spec, BucketDemo.keys.spec, SharedOptions.output.spec,
     ] + DashboardHost.local,
     examples: [
@@ -107,7 +113,7 @@ enum Demo {
         let ends = Signals.terminations()
         line.withLock { $0.clear() }
         show(result, options, arguments)
-        await keepRunning(until: ends)
+        await keepRunning(options, until: ends)
       }
     ) { progress in
       line.withLock { $0.show(text(progress, options)) }
@@ -137,8 +143,10 @@ enum Demo {
       arguments)
   }
 
-  static func keepRunning(until ends: AsyncStream<Void>) async {
-    Terminal.printError("\nEverything keeps running. Ctrl-C ends it.")
+  static func keepRunning(_ options: DemoOptions, until ends: AsyncStream<Void>) async {
+    let cluster = options.cluster
+    let place: ClusterPlace = cluster.engine == .external ? .servers(cluster.servers) : .directory(cluster.dataDirectory)
+    Terminal.printError("\nEverything keeps running. Ctrl-C ends it. To look at it: \(place.command("status"))")
     for await _ in ends { break }
   }
 
@@ -153,7 +161,7 @@ enum Demo {
 
   private static func options(_ arguments: Arguments) throws -> DemoOptions {
     var options = DemoOptions()
-    options.cluster = try SharedOptions.clusterOptions(arguments)
+    options.cluster = try SharedOptions.clusterOptions(arguments, directory: directory)
     if options.cluster.engine == .external {
       guard arguments.has(SharedOptions.bootstrapServers) else {
         throw UsageError("--engine external needs --bootstrap-servers HOST:PORT,…", path: arguments.path)
@@ -168,7 +176,8 @@ enum Demo {
     options.rate = arguments[rate]
     options.durationSeconds = arguments[duration]
     options.seed = UInt64(arguments[seed])
-    options.userIDs = SimulatedUsers(rawValue: arguments[userIDs])
+    options.userIDs = SimulatedUsers(rawValue: arguments[userIDs]) ?? .reserved
+    options.isForced = arguments[force]
     guard let kill = KillTarget(arguments[kill]) else {
       throw UsageError("--kill must be one of \(KillTarget.words.joined(separator: ", "))", path: arguments.path)
     }

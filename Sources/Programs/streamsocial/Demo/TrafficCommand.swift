@@ -23,13 +23,13 @@ enum TrafficCommand {
     "traffic", summary: "Simulate users who post, like, comment, share and follow",
     discussion: """
       Sends events through the gateway, like the page: a failed event is sent again with the same id. The 50,000
-      simulated users get names when they first act, and write in six languages. Their posts are public and stay. They
-      never act as a real user, or as user 7 of the web app. With another --gateway than that of --data-dir, real users
-      cannot be ruled out.
+      simulated users get names when they first act, and write in six languages. Their posts are public and stay, so
+      it refuses a platform on which anybody else has written, and one that does not run in --data-dir, unless you add
+      --force.
       """,
     options: [
       gateway.spec, tokenFile.spec, SharedOptions.dataDirectory.spec, rate.spec, duration.spec, Demo.seed.spec,
-      Demo.userIDs.spec,
+      Demo.userIDs.spec, Demo.force.spec,
     ],
     examples: [
       Example("streamsocial traffic", "200 events a second until Ctrl-C"),
@@ -39,9 +39,15 @@ enum TrafficCommand {
     let url = try await url(arguments)
     let running = await PlatformStatus.ofDirectory(arguments[SharedOptions.dataDirectory])
     let local = running?.url == url ? running : nil
+    if !arguments[Demo.force] {
+      guard let servers = local?.bootstrapServers else {
+        throw SimulatedUsers.refusal(because: "the platform at \(url) does not run in --data-dir, and may have real users")
+      }
+      try await SimulatedUsers.requireNoRealUsers(on: servers)
+    }
     let token = try await token(for: local, arguments)
     let seconds = arguments[duration]
-    let userIDs = await userIDs(behind: url, arguments)
+    let userIDs = SimulatedUsers(rawValue: arguments[Demo.userIDs]) ?? .reserved
     let now = WallClock.milliseconds
     let traffic = Traffic(
       seed: UInt64(arguments[Demo.seed]), run: UInt64(clamping: now), startMilliseconds: now, rate: arguments[rate]
@@ -65,16 +71,6 @@ enum TrafficCommand {
     line.withLock { $0.clear() }
     Terminal.print("\(Text.grouped(total.kept)) events stored, \(Text.grouped(total.refused)) rejected by \(url)")
     return total.kept > 0 && total.refused == 0 ? .success : .failure
-  }
-
-  private static func userIDs(behind url: String, _ arguments: Arguments) async -> SimulatedUsers {
-    if let chosen = SimulatedUsers(rawValue: arguments[Demo.userIDs]) { return chosen }
-    let platform = await PlatformStatus.ofDirectory(arguments[SharedOptions.dataDirectory])
-    if platform?.url == url, let servers = platform?.bootstrapServers, await SimulatedUsers.safe(on: servers) == .low {
-      return .low
-    }
-    Terminal.printError("streamsocial: \(SimulatedUsers.reservedNote)")
-    return .reserved
   }
 
   /// `local` is the gateway's platform, if it runs in `--data-dir`.

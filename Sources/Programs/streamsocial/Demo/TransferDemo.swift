@@ -49,7 +49,7 @@ enum TransferDemo {
         json: result.json, summary: result.summary(coloured: Terminal.outputHasColour), markdown: result.markdown,
         options,
         arguments)
-      if let ends { await Demo.keepRunning(until: ends) }
+      if let ends { await Demo.keepRunning(options, until: ends) }
     }.exitCode
   }
 }

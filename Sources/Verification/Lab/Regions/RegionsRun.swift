@@ -34,7 +34,7 @@ public struct RegionsRun: Sendable {
       let wall = WallClock.milliseconds
       traffic = Traffic(
         seed: options.seed, run: UInt64(clamping: wall), startMilliseconds: wall, rate: options.rate, counts: counts
-      ).acting(as: options.userIDs ?? .low)
+      ).acting(as: options.userIDs)
       producer = try Producer(
         bootstrapServers: servers, topics: SocialTopic.allCases.map(\.name), capacity: events,
         settings: [ClientSetting("linger.ms", "1")])
