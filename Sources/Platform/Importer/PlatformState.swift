@@ -22,7 +22,7 @@ package struct PlatformState: Sendable {
   /// Whether the user has made the account public on the platform, so that an import's lock has no effect.
   package var isUnlockedByOwner: @Sendable (UserID) throws -> Bool = { _ in false }
   package var contents: @Sendable ([PostID]) throws -> [PostID: Content] = { _ in [:] }
-  /// Whether `traffic` or `demo` has acted as users with low ids.
+  /// Whether `traffic` or `demo` has run on the platform.
   package var hasSimulatedUsers: @Sendable () -> Bool = { false }
   /// Throws if the answers so far were incomplete, and the import depends on them.
   package var requireComplete: @Sendable () throws -> Void = {}

@@ -62,7 +62,7 @@ package struct LogBacklog: Sendable {
       if event.type == .acceptFollower { hasAcceptances = true }
       if !event.isImported, event.type == .lock || event.type == .unlock { hasLocks = true }
       if !event.isImported, event.removal != nil { hasDeletions = true }
-      if SimulatedUsers.startsLowRun(event.id, by: event.user) { hasSimulatedUsers = true }
+      if SimulatedUsers.isSimulated(event.id, by: event.user) { hasSimulatedUsers = true }
       return !hasLocks
     }
   }

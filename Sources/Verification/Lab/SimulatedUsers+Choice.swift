@@ -17,9 +17,14 @@ extension SimulatedUsers {
         + "--force if that does no harm")
   }
 
+  /// Whether this event shows that `traffic` or `demo` has run.
+  package static func isSimulated(_ id: EventID, by user: UserID) -> Bool {
+    isReserved(user) || startsLowRun(id, by: user)
+  }
+
   /// Whether this is one of the first 10,000 events of a run with low ids. Their ids have the run's start and their
   /// number in the random bits, which a random id matches less than once in 10^11.
-  package static func startsLowRun(_ id: EventID, by user: UserID) -> Bool {
+  private static func startsLowRun(_ id: EventID, by user: UserID) -> Bool {
     let identity = EventIdentity(id)
     guard user.isNumber, user.number <= Traffic.userCount, identity.run > 0, identity.sequence < 10_000 else {
       return false

@@ -71,18 +71,14 @@ struct HistoryCheck {
 
   // MARK: - Simulated users
 
-  /// The whole range counts, because `traffic` may still be running.
   private func checkSimulatedUsers() throws -> ImportPlan.Question? {
     guard !options.allowsSimulatedUsers, options.platform.hasSimulatedUsers() else { return nil }
-    let shared = try firstUser { user in
-      try user.isNumber && user.number <= Traffic.userCount && !ledger.isMember(user)
-    }
-    guard let shared else { return nil }
+    guard let newcomer = try firstUser(where: { try !ledger.isMember($0) }) else { return nil }
     return ImportPlan.Question(
       file: "users",
-      text: "`traffic` or `demo` has created simulated users with ids up to \(Traffic.userCount) on this platform. "
-        + "Your users, such as \(Mistake.quoted(shared.description)), would get their names, posts and followers. "
+      text: "`traffic` or `demo` has created simulated users on this platform. "
+        + "Your users, such as \(Mistake.quoted(newcomer.description)), would see their posts, or share their ids. "
         + "Import into a new platform: stop this one, and run `up` and `import` with another --data-dir",
-      answers: [.init(option: "allow-simulated-users", value: "", meaning: "real and simulated users may be merged")])
+      answers: [.init(option: "allow-simulated-users", value: "", meaning: "real and simulated users may be mixed")])
   }
 }

@@ -36,7 +36,7 @@ enum ImportArguments {
   private static let allowMissingBlocks = Option.flag(
     "allow-missing-blocks", help: "Continue although blocks of earlier imports are missing; they stay in effect")
   private static let allowSimulated = Option.flag(
-    "allow-simulated-users", help: "Merge your users with simulated users of traffic or demo that have the same ids")
+    "allow-simulated-users", help: "Import although traffic or demo has left simulated users on the platform")
 
   static let specs = [
     columns.spec, type.spec, column.spec, open.spec, format.spec, header.spec, dates.spec, zone.spec, allowPartial.spec,

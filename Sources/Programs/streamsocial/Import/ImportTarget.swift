@@ -77,7 +77,7 @@ final class ImportTarget: Sendable {
   private func hasSimulatedUsers() -> Bool {
     var isFound = backlog?.hasSimulatedUsers == true
     attempt {
-      try reader.eachPostWithoutAppID { isFound = isFound || SimulatedUsers.startsLowRun($0.id, by: $0.author) }
+      try reader.eachPostWithoutAppID { isFound = isFound || SimulatedUsers.isSimulated($0.id, by: $0.author) }
     }
     return isFound
   }
