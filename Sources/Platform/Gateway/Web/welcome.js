@@ -86,7 +86,7 @@ export function welcome(reload) {
   const samples = sampleOffer(reload);
   const dashboard = make("a", { target: "_blank" }, "dashboard");
   const watch = make("span", {}, " The ", dashboard, " shows the cluster behind this page.");
-  const hint = make("p", { class: "hint" }, "For a busy network, run ", make("code", {}, "streamsocial traffic"), ".", watch);
+  const hint = make("p", { class: "hint" }, "For a busy network, run ", make("code", {}, "streamsocial traffic --force"), ".", watch);
   function dismiss() {
     localStorage.setItem("welcomed", "yes");
     element.hidden = true;
