@@ -46,28 +46,44 @@ def test_traffic_gets_its_own_token(secure):
     ok(PROGRAM, "traffic", "--duration", 1, "--rate", 20, "--data-dir", secure.directory)
 
 
-def test_a_separate_dashboard_with_credentials_needs_a_token(secure, tmp_path):
-    words = ["--no-canary", "--command-config", secure.directory / "client.properties", "--data-dir", tmp_path]
+@pytest.mark.long
+def test_traffic_finds_the_key_and_the_credentials_of_a_separate_platform(start_cluster, tmp_path):
+    cluster = start_cluster(brokers=1, options=["--secure"])
+    words = ["--command-config", cluster.directory / "client.properties", "--token-key", tmp_path / "key"]
+    ok(PROGRAM, "platform", "--detach", "--gateway-port", free_port(), "--data-dir", tmp_path / "own", *words)
+    try:
+        ok(PROGRAM, "traffic", "--duration", 1, "--rate", 20, "--data-dir", tmp_path / "own")
+    finally:
+        ok(PROGRAM, "down", "--data-dir", tmp_path / "own")
+
+
+@pytest.mark.parametrize("credential", ["password", "certificate"])
+def test_a_separate_dashboard_with_credentials_needs_a_token(secure, tmp_path, credential):
+    file = secure.directory / "client.properties"
+    if credential == "certificate":
+        file = tmp_path / "client.properties"
+        file.write_text(f"security.protocol=SSL\nssl.keystore.location={secure.directory}/broker-1/certificate.pem\n")
+    words = ["--no-canary", "--command-config", file, "--data-dir", tmp_path]
     with Dashboard(secure, tmp_path / "log", *words) as dashboard:
         token = (tmp_path / "dashboard-token").read_text()
         assert statuses(dashboard.port, "/api/v1/about", token) == [401, 200]
 
 
 @pytest.mark.long
-def test_the_services_of_the_composition_write_tokens_for_prometheus(start_cluster, tmp_path):
-    cluster = start_cluster(brokers=1)
-    services = yaml.safe_load((ROOT / "compose.yaml").read_text())["services"]
+@pytest.mark.parametrize(
+    "service, server, file", [("platform", "gateway", "metrics-token"), ("dashboard", "dashboard", "dashboard-token")]
+)
+def test_the_composition_writes_tokens_for_prometheus(start_cluster, tmp_path, service, server, file):
+    cluster, port = start_cluster(brokers=1), free_port()
+    *shell, script = yaml.safe_load((ROOT / "compose.yaml").read_text())["services"][service]["command"]
+    script = script.replace("$$", "$").replace("/var/lib/kafka/data", str(tmp_path))
+    # The containers' names and their open address are not needed here.
+    script = script.split(" --gateway ")[0].replace("0.0.0.0", "127.0.0.1") + f" --{server}-port {port}"
     variables = os.environ | {"PATH": f"{PROGRAM.parent}:{os.defpath}", "STREAMSOCIAL_CLUSTER": cluster.bootstrap}
-    for name, option, file in [("platform", "gateway", "metrics-token"), ("dashboard", "dashboard", "dashboard-token")]:
-        *shell, script = services[name]["command"]
-        port = free_port()
-        script = script.replace("$$", "$").replace("/var/lib/kafka/data", str(tmp_path))
-        # The containers' names mean nothing here.
-        script = script.split(" --gateway ")[0] + f" --{option}-port {port}"
-        with subprocess.Popen([*shell, script], cwd=tmp_path, env=variables, stdin=subprocess.DEVNULL) as process:
-            try:
-                until(GatewayClient(port).health, 60, f"the {name} listens")
-                token = (tmp_path / file).read_text()
-                until(lambda: statuses(port, "/metrics", token) == [401, 200], 60, "only the token opens the metrics")
-            finally:
-                process.terminate()
+    with subprocess.Popen([*shell, script], cwd=tmp_path, env=variables, stdin=subprocess.DEVNULL) as process:
+        try:
+            until(GatewayClient(port).health, 60, f"the {server} listens")
+            token = (tmp_path / file).read_text()
+            until(lambda: statuses(port, "/metrics", token) == [401, 200], 60, "only the token opens the metrics")
+        finally:
+            process.terminate()

@@ -177,6 +177,7 @@ public final class LocalPlatform: LocalService {
     var status = PlatformStatus(url: url, state.withLock { $0.processes }.map { .init($0) })
     status.bootstrapServers = servers
     status.tokenKeyFile = options.tokenKeyFile
+    status.commandConfig = CommandConfig.file
     status.isStopping = state.withLock { $0.isStopping }
     return status
   }

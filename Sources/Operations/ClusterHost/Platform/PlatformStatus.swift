@@ -33,6 +33,8 @@ public struct PlatformStatus: Sendable, Equatable {
   public var bootstrapServers: String?
   /// The gateway's `--token-key`. Nil for the key in the platform's directory.
   public var tokenKeyFile: String?
+  /// The client properties that it connects with. Nil if it has none.
+  public var commandConfig: String?
   /// It is shutting down, so its processes end on purpose.
   public var isStopping = false
 
@@ -55,6 +57,7 @@ public struct PlatformStatus: Sendable, Equatable {
     var status = PlatformStatus(url: json["url"]?.string, processes)
     status.bootstrapServers = json["bootstrap_servers"]?.string
     status.tokenKeyFile = json["token_key_file"]?.string
+    status.commandConfig = json["command_config"]?.string
     status.isStopping = json["stopping"]?.bool ?? false
     return status
   }
@@ -62,7 +65,8 @@ public struct PlatformStatus: Sendable, Equatable {
   public var json: JSON {
     [
       "url": url.json,
-      "bootstrap_servers": bootstrapServers.json, "stopping": .bool(isStopping), "token_key_file": tokenKeyFile.json,
+      "bootstrap_servers": bootstrapServers.json, "stopping": .bool(isStopping),
+      "token_key_file": tokenKeyFile.json, "command_config": commandConfig.json,
       "processes": .array(
         processes.map { process in
           [

@@ -69,7 +69,7 @@ public enum CommandConfig {
   }
 
   /// Uses this file for all clients of this process.
-  static func use(_ file: String) throws(ClusterError) {
+  package static func use(_ file: String) throws(ClusterError) {
     do throws(ClientError) { ClientSecurity.ofThisProcess = try ClientSecurity(file: file) } catch {
       throw ClusterError(.environment, "\(error)")
     }

@@ -43,6 +43,7 @@ enum TrafficCommand {
       guard let servers = local?.bootstrapServers else {
         throw SimulatedUsers.refusal(because: "the platform at \(url) does not run in --data-dir, and may have real users")
       }
+      if CommandConfig.file == nil, let file = local?.commandConfig { try CommandConfig.use(file) }
       try await SimulatedUsers.requireNoRealUsers(on: servers)
     }
     let token = try await token(for: local, arguments)
