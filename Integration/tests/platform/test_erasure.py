@@ -51,12 +51,12 @@ def plant(machine):
     file.write_text("".join(json.dumps(row) + "\n" for row in past))
     machine.ok("import", file, "-b", machine.brokers)
     living = send("post", 21, text="livingpost #stays")
-    deleted = send("post", 22, text="I live in quincelane #olivetag", place="ownfield")
+    deleted = send("post", 22, text="I live in quincelane #olivetag", meta={"place": "ownfield"})
     edited = send("post", 23, text="firsttext @21", attachments=["firstpicture"])
     send("edit", 23, post_id=edited, text="secondtext @21")
     send("edit", 23, post_id=edited, text="thirdtext @21", attachments=[])
-    send("delete", 23, post_id=send("share", 23, post_id=living, text="deletedquote"))
-    send("share", 22, post_id=living, text="undonequote")
+    send("delete", 23, post_id=send("share", 23, post_id=living, meta={"text": "deletedquote"}))
+    send("share", 22, post_id=living, meta={"text": "undonequote"})
     send("unshare", 22, post_id=living)
     for bio in ("oldbiography", "newbiography"):
         send("profile", 21, bio=bio)
@@ -79,7 +79,7 @@ def plant(machine):
         send("report", 21, post_id=post, reason="abuse")
     send("delete", 26, post_id=reported)
     send("take_down", 3, post_id=unlawful, reason="abuse", erase=True)
-    send("delete", 22, post_id=deleted, text="I live in quincelane")
+    send("delete", 22, post_id=deleted, meta={"text": "I live in quincelane"})
     for user in (24, "u1"):
         send("account_deleted", user)
     machine.verify()
@@ -384,7 +384,7 @@ def test_a_user_gets_everything_about_themselves_and_nobody_else_does(start_clus
         return api.ask("GET", "/v1/users/z%C3%A9/export", Authorization=f"Bearer {token}")
 
     theirs = send("post", 8, text="not hers")
-    send("post", "zé", text="two\nlines", mood="calm")
+    send("post", "zé", text="two\nlines", meta={"mood": "calm"})
     send("delete", "zé", post_id=send("post", "zé", text="regretted"))
     send("save", "zé", post_id=theirs)
     send("follow", 8, target_id="zé")
@@ -399,7 +399,7 @@ def test_a_user_gets_everything_about_themselves_and_nobody_else_does(start_clus
     events = [line for line in lines if "type" in line]
     assert head["export_of"] == "zé" and head["complete"]
     assert [event["type"] for event in events] == ["post", "post", "delete", "bookmark", "like", "save"]
-    assert (events[0]["text"], events[0]["mood"]) == ("two\nlines", "calm")
+    assert (events[0]["text"], events[0]["meta"]) == ("two\nlines", {"mood": "calm"})
     assert [line["followers"] for line in lines if line.get("result") == "followers"] == [[8]]
     assert b"regretted" not in answer.body and b"not hers" not in answer.body
     assert export("--user", 8).status == 403

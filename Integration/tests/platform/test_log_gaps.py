@@ -536,7 +536,7 @@ def test_erasure_continues_after_a_corrupt_archive_is_deleted(site):
 
     # The archive needs several batches, so that its last one stays intact.
     for _ in range(100):
-        site.gateway.post({**post(2, "rain"), "html": os.urandom(25_000).hex()})
+        site.gateway.post({**post(2, "rain"), "meta": {"html": os.urandom(25_000).hex()}})
     site.delete_a_post()
     site.erase()
     site.machine.down()

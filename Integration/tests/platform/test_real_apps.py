@@ -273,14 +273,10 @@ def test_a_mention_has_the_whole_handle_in_pages_and_streams(app):
     assert (mention["text"], mention["end"], mention["user_id"]) == ("sun花园", 6, "long")
 
 
-@pytest.mark.parametrize(
-    "field, hiding, harmless",
-    [("private", True, False), ("audience", "friends", "public"), ("isDraft", 1, None), ("published", False, True)],
-)
-def test_other_words_for_private_are_refused(app, field, hiding, harmless):
+def test_an_unknown_field_is_refused_and_reads_leave_out_meta(app):
     event = {"type": "post", "user_id": 88, "text": "hello"}
-    assert app.post({**event, field: hiding}, status=400)["error"]["field"] == field
-    app.post({**event, field: harmless})
+    assert app.post({**event, "to": 2}, status=400)["error"]["field"] == "to"
+    assert "meta" not in app.read("posts", app.send("post", 88, text="hello", meta={"to": 2}))["post"]
 
 
 def test_a_deleted_account_cannot_write(app):

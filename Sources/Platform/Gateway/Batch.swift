@@ -47,6 +47,8 @@ struct Batch {
           default: break
           }
         case .failure(let refusal) where refusal.field == "post_id":
+          // In a valid event, the field itself was refused.
+          guard (try? Event(json: bytes, withoutID: newID)) == nil else { break }
           let reference = Event.postReference(in: bytes).map { PostReference($0.text) }
           guard case .app(let text, _) = reference else { break }
           references[entries.count] = .app(text, author: Self.amender(bytes))

@@ -30,15 +30,9 @@ struct EventCheck {
     guard caller.mayAct(as: event.initiator) else {
       return .failure(.forbidden("user_id", to: caller))
     }
-    if let ruling = event.ruling, let refusal = refusal(of: ruling, bytes) { return .failure(refusal) }
-    do throws(EventError) { try event.requireValidOptions(in: bytes) } catch { return .failure(Refusal(error)) }
+    if let ruling = event.ruling, let refusal = refusal(of: ruling) { return .failure(refusal) }
+    do throws(EventError) { try event.requireEffectiveFields(in: bytes) } catch { return .failure(Refusal(error)) }
     if let refusal = limits.refusal(of: event) { return .failure(refusal) }
-    if let field = PrivacyMark.field(in: bytes, of: event.type) {
-      return .failure(.invalid(field, "says that this is not public, but it would be published at once. For a private account, send “lock”"))
-    }
-    if event.type == .post, Self.limitsReplies(bytes) {
-      return .failure(.invalid("repliers", "would have no effect here. Leave it out, and send “limit_replies” after the post"))
-    }
     if event.isImported, caller != .anyone {
       return .failure(Refusal(403, "forbidden", "only a server's token may import events", field: "imported"))
     }
@@ -53,29 +47,18 @@ struct EventCheck {
     var value: [UInt8]?
     if event.id == made {
       value = Event.value(Array(bytes), with: made)
-      if let count = value?.count, count > Event.maximumBytes { return .failure(Self.tooLarge(count)) }
     }
-    if event.type == .lock { value = event.json }
+    if event.type == .lock { value = event.lockRecord(keepingMetaOf: bytes) }
+    if let count = value?.count, count > Event.maximumBytes { return .failure(Self.tooLarge(count)) }
     return .success(Accepted(event: event, route: event.route(counts), value: value))
   }
 
-  private func refusal(of ruling: Ruling, _ bytes: UnsafeBufferPointer<UInt8>) -> Refusal? {
+  private func refusal(of ruling: Ruling) -> Refusal? {
     guard caller.mayModerate else { return .notAModerator }
     if ruling.target.isOwnCase(of: ruling.moderator) {
       return Refusal(403, "own_case", "this is the moderator's own case; another one must decide it", field: "user_id")
     }
-    do throws(EventError) { try ruling.requireUnderstood(bytes) } catch { return Refusal(error) }
     return nil
-  }
-
-  /// Reads give a post the field `repliers`, so an app may well send it with one.
-  private static func limitsReplies(_ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
-    guard UnsafeRawBufferPointer(bytes).has("repliers") else { return false }
-    var wish: Repliers?
-    try? JSONMembers.each(in: bytes) { name, value, _ in
-      if name == "repliers" { wish = Repliers(rawValue: value) }
-    }
-    return wish != nil && wish != .everybody
   }
 
   private static func tooLarge(_ count: Int) -> Refusal {

@@ -46,20 +46,6 @@ extension Event {
     gatewayArrival = members.time(.gatewayArrival)
   }
 
-  /// Throws if the value from which a client's event was parsed has a reserved field, or an option without effect.
-  package func requireValidOptions(in value: UnsafeBufferPointer<UInt8>) throws(EventError) {
-    if gatewayStamp != nil || gatewayArrival != nil {
-      let field: EventField = gatewayStamp == nil ? .gatewayArrival : .gatewayStamp
-      throw .invalid(field: field.rawValue, problem: "only the gateway writes this field; leave it out")
-    }
-    guard type == .lock, !keepsFollowers else { return }
-    let members = try EventMembers(value)
-    let isOff = members.isLiteral(.keepFollowers, "false") || members.isLiteral(.keepFollowers, "null")
-    guard isOff || members.isMissing(.keepFollowers) else {
-      throw .invalid(field: "keep_followers", problem: "must be true or false, and an imported lock cannot have it")
-    }
-  }
-
   /// Adds a time as the last field of a valid value.
   package static func value(_ value: [UInt8], adding field: EventField, _ time: Int64) -> [UInt8] {
     guard let brace = value.lastIndex(of: UInt8(ascii: "}")) else { return value }

@@ -1,7 +1,7 @@
 /// The optional fields of reports and decisions.
 ///
 /// Older records may use these names for fields of their own, and must stay valid. So a value that does not fit is
-/// ignored here, and only the gateway refuses it, with `Ruling.requireUnderstood`.
+/// ignored here, and only the gateway refuses it, with `Event.requireEffectiveFields`.
 extension EventMembers {
   func addTerms(to ruling: inout Ruling, decidedAt time: Int64) {
     if ruling.type != .dismiss, let text = try? string(.statement), !text.utf8.contains(0),
@@ -26,25 +26,5 @@ extension EventMembers {
   func time(_ field: EventField) -> Int64? {
     guard let digits = json(field), let time = Int64(String(decoding: digits, as: UTF8.self)) else { return nil }
     return (0..<1 << 48).contains(time) ? time : nil
-  }
-}
-
-extension Ruling {
-  /// Throws if the value from which it was read asks for something that would not happen.
-  package func requireUnderstood(_ value: UnsafeBufferPointer<UInt8>) throws(EventError) {
-    let members = try EventMembers(value)
-    func has(_ field: EventField, besides empty: String = "null") -> Bool {
-      !members.isMissing(field) && !members.isLiteral(field, "null") && !members.isLiteral(field, empty)
-    }
-    if has(.statement, besides: #""""#), statement == nil {
-      let problem = "must be a text of at most \(Self.maximumReasonBytes) bytes, and dismiss takes none"
-      throw .invalid(field: "statement", problem: problem)
-    }
-    if has(.until), until == nil {
-      throw .invalid(field: "until", problem: "must be a future time in Unix milliseconds, and only suspend takes one")
-    }
-    if has(.erase, besides: "false"), !erases {
-      throw .invalid(field: "erase", problem: "must be true or false, and only take_down can erase")
-    }
   }
 }

@@ -1,6 +1,6 @@
 /// The event catalogue: all types of events, with their topics and required fields besides `id` and `type`.
 ///
-/// A new optional field needs no new type, because readers ignore unknown fields. If a meaning changes, create a new
+/// A new optional field needs no new type, because consumers ignore unknown fields. If a meaning changes, create a new
 /// type, for example `post.2`.
 public enum EventType: String, CaseIterable, Sendable {
   case post, comment, share, like, unlike, delete, follow, unfollow, mute, unmute

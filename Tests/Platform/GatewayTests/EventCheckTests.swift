@@ -21,15 +21,35 @@ private func id(_ offset: Int64) -> String { EventID(milliseconds: now + offset,
 
 @Suite struct EventCheckTests {
   @Test func anEventIsWrittenUnchanged() throws {
-    let accepted = try check(#"{"id":"\#(id(0))","type":"post","user_id":7,"text":"hi","extra":[]}"#).get()
+    let accepted = try check(#"{"id":"\#(id(0))","type":"post","user_id":7,"text":"hi","meta":{"extra":[]}}"#).get()
     #expect(accepted.value == nil)
     #expect(accepted.route == Route(topic: .userActions, key: Array("7".utf8), partition: 1))
   }
 
-  @Test func aLimitOnRepliesInAPostIsNotIgnored() {
-    #expect(refusal(#"{"type":"post","user_id":7,"text":"hi","repliers":"nobody"}"#)?.field == "repliers")
-    #expect(refusal(#"{"type":"post","user_id":7,"text":"hi","repliers":"everybody"}"#) == nil)
-    #expect(refusal(#"{"type":"post","user_id":7,"text":"repliers","repliers":[8]}"#) == nil)
+  @Test(arguments: [
+    ("to", "2"), ("repliers", #""nobody""#), ("options", #"{"private":true}"#), ("target_id", "2"), ("lang", "null"),
+    ("post_id", #""12""#), ("gateway_stamp", "1"), ("Text", #""a""#),
+  ])
+  func aFieldThatItsTypeLacksIsRefused(_ name: String, _ value: String) throws {
+    let refusal = try #require(refusal(#"{"type":"post","user_id":7,"text":"hi","\#(name)":\#(value)}"#))
+    #expect(refusal.status == 400 && refusal.field == name && refusal.message.contains("“meta”"))
+  }
+
+  @Test(arguments: [
+    ("meta", #""type":"unlock","meta":"text""#), ("imported", #""type":"unlock","imported":{"to":2}"#),
+    ("app_id", #""type":"post","text":"a","app_id":5"#), ("to", #""type":"unlock","t\u006f":2"#),
+    ("means", #""type":"suspend","means":"lock","target_id":7,"reason":"a""#),
+    ("reporter_id", #""type":"dismiss","target_id":8,"reporter_id":9,"reason":"a""#),
+  ])
+  func aValueWithoutEffectIsRefused(_ field: String, _ members: String) {
+    #expect(refusal(#"{"user_id":7,\#(members)}"#)?.field == field)
+  }
+
+  @Test func theRecordOfALockKeepsItsMeta() throws {
+    let accepted = try check(#"{"type":"lock","meta":{"by":"app"},"user_id":7}"#).get()
+    let value = try #require(accepted.value)
+    #expect(String(decoding: value, as: UTF8.self).hasSuffix(#","meta":{"by":"app"}}"#))
+    #expect(try Event(json: value) == accepted.event)
   }
 
   @Test func anEventWithoutAnIDGetsOne() throws {

@@ -72,7 +72,8 @@ func anUnclearAnswerOfTheWebhookAllowsNothing(_ body: String) {
   #""type":"take_down","until":1750003600000"#, #""type":"take_down","erase":"yes""#,
   #""type":"restore","statement":7"#,
 ]) func aWishThatWouldBeIgnoredIsRefusedButStaysValidInTheLog(_ wish: String) throws {
-  let fields = #"\#(wish),"user_id":3,"target_id":8,"post_id":"\#(post)","reason":"spam""#
+  let target = wish.contains("suspend") ? #""target_id":8"# : #""post_id":"\#(post)""#
+  let fields = #"\#(wish),"user_id":3,\#(target),"reason":"spam""#
   #expect(code(checked(fields)) == "invalid")
   let ruling = try #require(Event(json: Array("{\(fields)}".utf8), withoutID: post.id).ruling)
   #expect(ruling == Ruling(ruling.kind, ruling.target, by: 3, reason: "spam"))

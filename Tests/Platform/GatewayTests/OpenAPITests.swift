@@ -43,3 +43,20 @@ import Testing
   let types = text.matches(of: /"(\w+)": "#\/components\/schemas\/\w+Event"/).map { String($0.output.1) }
   #expect(Set(types) == Set(EventType.allCases.map(\.rawValue)))
 }
+
+@Test func theDocumentHasTheFieldsThatEachEventAccepts() throws {
+  let document = try #require(JSONSerialization.jsonObject(with: Data(WebFiles.openAPI.body)) as? [String: Any])
+  let schemas = try #require((document["components"] as? [String: Any])?["schemas"] as? [String: [String: Any]])
+  func fields(of schema: [String: Any]) -> [String] {
+    if let name = (schema["$ref"] as? String)?.split(separator: "/").last {
+      return fields(of: schemas[String(name)] ?? [:])
+    }
+    let parts = schema["allOf"] as? [[String: Any]] ?? []
+    return parts.flatMap(fields) + (schema["properties"] as? [String: Any] ?? [:]).keys
+  }
+  let references = try #require((schemas["Event"]?["discriminator"] as? [String: Any])?["mapping"] as? [String: String])
+  for type in EventType.allCases {
+    let described = Set(fields(of: ["$ref": references[type.rawValue] ?? ""]))
+    #expect(described == Set(type.acceptedFields.map(\.rawValue) + ["meta"]), "\(type)")
+  }
+}
