@@ -545,7 +545,7 @@ let testParts: [[Target]] = [
     "Tests/Platform",
     [
       tests("SocialTests", ["Social"]),
-      tests("LanguageTests", ["Language"]),
+      tests("LanguageTests", ["Language", "ICU", "CUnicode"]),
       tests("ImporterTests", ["Importer"]),
       tests("SinksTests", ["Sinks", "ConsumerSimulator"]),
       tests("ConsumersTests", ["Feeds", "Consumers", "KafkaTestCluster"]),

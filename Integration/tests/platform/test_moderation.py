@@ -258,8 +258,7 @@ def test_only_another_users_open_report_opens_a_private_account(gateway):
         return [one["text"] for one in answer["posts"]]
 
     def act(kind, user, target):
-        reason = {"reason": "a look"} if kind in ("report", "dismiss", "suspend", "unsuspend") else {}
-        send(gateway, {"type": kind, "user_id": user, "target_id": target, **reason})
+        send(gateway, {"type": kind, "user_id": user, "target_id": target, "reason": "a look"})
 
     send(gateway, {"type": "share", "user_id": sharer, "post_id": send(gateway, post(owner, "diary"))})
     send(gateway, {"type": "lock", "user_id": owner})

@@ -6,6 +6,7 @@
 #include <unicode/unorm2.h>
 #include <unicode/uscript.h>
 #include <unicode/uspoof.h>
+#include <unicode/utf16.h>
 #include <unicode/utrans.h>
 #include <unicode/uversion.h>
 
@@ -43,14 +44,38 @@ const int32_t cicu_latin = USCRIPT_LATIN, cicu_greek = USCRIPT_GREEK, cicu_cyril
               cicu_arabic = USCRIPT_ARABIC, cicu_hebrew = USCRIPT_HEBREW, cicu_syriac = USCRIPT_SYRIAC,
               cicu_common = USCRIPT_COMMON;
 
+static const UNormalizer2 *normalizer_of(cicu_form form, UErrorCode *error) {
+  return form == cicu_composed     ? unorm2_getNFCInstance(error)
+         : form == cicu_decomposed ? unorm2_getNFDInstance(error)
+                                   : unorm2_getNFKCCasefoldInstance(error);
+}
+
 int32_t cicu_normalize(cicu_form form, const uint16_t *text, int32_t count, uint16_t *out, int32_t space) {
   UErrorCode error = U_ZERO_ERROR;
-  const UNormalizer2 *normalizer = form == cicu_composed     ? unorm2_getNFCInstance(&error)
-                                   : form == cicu_decomposed ? unorm2_getNFDInstance(&error)
-                                                             : unorm2_getNFKCCasefoldInstance(&error);
-  int32_t length = unorm2_normalize(normalizer, text, count, out, space, &error);
+  int32_t length = unorm2_normalize(normalizer_of(form, &error), text, count, out, space, &error);
   return U_SUCCESS(error) || error == U_BUFFER_OVERFLOW_ERROR ? length : -1;
 }
+
+int32_t cicu_longest_run(cicu_form form, const uint16_t *text, int32_t count) {
+  UErrorCode error = U_ZERO_ERROR;
+  const UNormalizer2 *normalizer = normalizer_of(form, &error);
+  int32_t longest = 0, run = 0;
+  for (int32_t place = 0; place < count && U_SUCCESS(error);) {
+    UChar32 c;
+    U16_NEXT(text, place, count, c);
+    run = unorm2_hasBoundaryBefore(normalizer, c) ? 0 : run + 1;
+    if (run > longest) longest = run;
+  }
+  return longest;
+}
+
+int32_t cicu_decomposition(cicu_form form, int32_t c, uint16_t *out, int32_t space) {
+  UErrorCode error = U_ZERO_ERROR;
+  int32_t length = unorm2_getDecomposition(normalizer_of(form, &error), c, out, space, &error);
+  return U_SUCCESS(error) ? length : -1;
+}
+
+uint8_t cicu_combining_class(int32_t c) { return u_getCombiningClass(c); }
 
 void *cicu_open_latin_to_ascii(void) {
   UErrorCode error = U_ZERO_ERROR;

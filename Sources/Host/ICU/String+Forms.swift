@@ -10,7 +10,7 @@ extension String {
   public var caseFolded: String { normalized(cicu_folded) }
 
   private func normalized(_ form: cicu_form) -> String {
-    let units = Array(utf16)
+    let units = unitsToNormalize(to: form)
     var out = [UInt16](repeating: 0, count: 3 * units.count + 1)
     while true {
       let space = Int32(clamping: out.count)

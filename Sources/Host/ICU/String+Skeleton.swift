@@ -5,7 +5,7 @@ extension String {
 
   /// The form that all texts have which readers may confuse with this one (Unicode Technical Standard 39).
   package var skeleton: String {
-    let units = Array(utf16)
+    let units = unitsToNormalize(to: cicu_decomposed)
     var space = 2 * units.count + 1
     while true {
       var out = [UInt16](repeating: 0, count: space)

@@ -25,6 +25,9 @@ public struct Moderated: Sendable, Equatable {
 
 /// The open reports about one post or account.
 public struct Case: Sendable, Equatable {
+  /// The most reports that an answer lists.
+  package static let listedReports = 20
+
   public var subject: Moderated
   /// The last report of each reporter, the newest first. A reporter whose account is deleted is nobody.
   public var reports: [Report]

@@ -126,9 +126,16 @@ extension Feed {
     var ids = Array(sequence(first: parent) { threads.parents[$0] }.prefix(Self.mostLevels.above).reversed())
     if let top = threads.firstPost(of: parent), top != ids.first { ids.insert(top, at: 0) }
     try loadBlocks(with: (ids + ids.compactMap { threads.parents[$0] }).map(\.author))
-    return zip(ids, try visible(ids)).compactMap { id, shown in
+    let all = zip(ids, try visible(ids)).compactMap { id, shown in
       shown ?? viewer.placeholder(for: id, about: threads.parents[id], isOwnThread: post.isInOwnThread)
     }
+    var nearest: [VisiblePost] = []
+    var budget = PageBudget()
+    for comment in all.dropFirst().reversed() where !budget.isSpent {
+      budget.charge(comment)
+      nearest.append(comment)
+    }
+    return Array(all.prefix(1)) + nearest.reversed()
   }
 
   /// The comments, each followed by all below it.
@@ -139,6 +146,7 @@ extension Feed {
     var cut: Set<PostID> = []
     var level = comments.map(\.post)
     var room = Self.mostReplies.ofAll
+    var budget = PageBudget()
     // Programs that write to the log themselves can make a circle of comments.
     var met = Set(level + comments.compactMap(\.about))
     for depth in 0...Self.mostLevels.below where !level.isEmpty {
@@ -150,11 +158,20 @@ extension Feed {
         replies += taken.filter { met.insert($0).inserted }.map { ($0, parent) }
       }
       level = []
-      for case (let reply, let post?) in zip(replies, try shownOrHeld(replies, isOwnThread: comments[0].isInOwnThread))
-      {
-        children[reply.parent, default: []].append(post)
-        level.append(post.post)
+      // Some at a time, so that large replies beyond the budget are not loaded.
+      var rest = replies[...]
+      while !rest.isEmpty, !budget.isSpent {
+        let some = Array(rest.prefix(TimelinePage.maximumCount))
+        let shown = try shownOrHeld(some, isOwnThread: comments[0].isInOwnThread)
+        for (reply, post) in zip(some, shown) where !budget.isSpent {
+          rest.removeFirst()
+          guard let post else { continue }
+          budget.charge(post)
+          children[reply.parent, default: []].append(post)
+          level.append(post.post)
+        }
       }
+      cut.formUnion(rest.map(\.parent))
     }
     func branch(_ post: VisiblePost) -> [VisiblePost] { [post] + (children[post.post] ?? []).flatMap(branch) }
     return (comments.flatMap(branch), cut)

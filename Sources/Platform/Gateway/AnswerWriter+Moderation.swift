@@ -7,9 +7,6 @@ import Visibility
 
 /// The answers that only moderators get.
 extension AnswerWriter {
-  /// The most reports that an item of the queue lists.
-  private static let listedReports = 20
-
   mutating func queue(_ page: Page<Case, EventID>, for moderator: Moderator) throws(DatabaseError) {
     json.name("queue")
     json.list(page.items) { json, item in
@@ -17,14 +14,14 @@ extension AnswerWriter {
       Self.write(item.subject, to: &json)
       json.member("people", item.reports.count)
       json.name("reports")
-      json.list(Array(item.reports.prefix(Self.listedReports))) { json, report in
+      json.list(Array(item.reports.prefix(Case.listedReports))) { json, report in
         json.open("{")
         Self.write(report.id, by: report.reporter, reason: report.reason, to: &json)
         json.close("}")
       }
       json.close("}")
     }
-    let reporters = page.items.flatMap { $0.reports.prefix(Self.listedReports).map(\.reporter) }
+    let reporters = page.items.flatMap { $0.reports.prefix(Case.listedReports).map(\.reporter) }
     try finish(next: page.next, people: page.items.map(\.subject.target.user) + reporters, moderator)
   }
 

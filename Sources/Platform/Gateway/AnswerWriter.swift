@@ -13,6 +13,8 @@ struct AnswerWriter {
 
   /// How many characters of a text a notification has.
   private static let excerptCount = 200
+  /// One character may have any number of combining marks.
+  private static let excerptCodePoints = 2000
 
   var json = JSONWriter(reserving: 16 << 10)
   let reader: FeedReader
@@ -199,11 +201,9 @@ struct AnswerWriter {
   }
 
   static func excerpt(of text: String) -> String {
-    guard text.utf8.count > excerptCount, case let start = text.prefix(excerptCount), start.endIndex < text.endIndex
-    else {
-      return text
-    }
-    return start + "…"
+    guard text.utf8.count > excerptCount else { return text }
+    let start = String(String(text.unicodeScalars.prefix(excerptCodePoints)).prefix(excerptCount))
+    return start.utf8.count < text.utf8.count ? start + "…" : text
   }
 
   mutating func recommendations(_ all: [Recommendation]) throws(DatabaseError) {

@@ -63,9 +63,12 @@ struct Batch {
 
   /// The user of an edit or a deletion, who can only mean an own post or comment.
   private static func amender(_ event: UnsafeBufferPointer<UInt8>) -> UserID? {
-    var members: [String: String] = [:]
-    try? JSONMembers.each(in: event) { name, value, _ in members[name] = value }
-    return ["edit", "delete"].contains(members["type"]) ? members["user_id"].flatMap { UserID($0) } : nil
+    guard let type = EventType(of: event), type == .edit || type == .delete else { return nil }
+    var user: UserID?
+    try? JSONMembers.each(in: event) { name, value, _ in
+      if name.utf8.elementsEqual(EventField.userID.rawValue.utf8) { user = UserID(value) }
+    }
+    return user
   }
 
   /// For when only these `originals` are known. Any other reference may be a share or an app's own id, and an event that

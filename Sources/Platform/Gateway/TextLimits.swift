@@ -1,7 +1,8 @@
 import Language
 import Social
 
-/// The app's own limits for the text of a post, comment or edit. They do not hold for its imported past.
+/// The limits for the text of a post, comment or edit: the app's own, and the platform's. They do not hold for the app's
+/// imported past.
 public struct TextLimits: Sendable {
   /// In Unicode code points. Nil for no limit.
   public var length: Int?
@@ -14,9 +15,13 @@ public struct TextLimits: Sendable {
   }
 
   func refusal(of event: Event) -> Refusal? {
-    guard length != nil || mentions != nil, !event.isImported, let text = event.writing?.text else { return nil }
+    guard !event.isImported, let text = event.writing?.text else { return nil }
     if let length, case let count = text.unicodeScalars.count, count > length {
       return Refusal(400, "too_long", "the text has \(count) characters; the limit is \(length)", field: "text")
+    }
+    if Entity.areTooMany(in: text) {
+      let problem = "the text has more than \(Entity.maximumCount) mentions, tags and links; remove some"
+      return Refusal(400, "too_many_entities", problem, field: "text")
     }
     if let mentions, case let count = Entity.allMentions(in: text).count, count > mentions {
       return Refusal(

@@ -2,6 +2,9 @@
 public struct Entity: Equatable, Sendable {
   public enum Kind: String, Sendable { case tag, mention, link }
 
+  /// The most entities of a text. Gateways refuse more, and in an imported or older text the rest is plain text.
+  public static let maximumCount = 100
+
   public var kind: Kind
   /// Its place in the text, with the `#` or `@`, counted in Unicode code points.
   public var place: Range<Int>
@@ -23,8 +26,15 @@ public struct Entity: Equatable, Sendable {
     return mention.longerNames.isEmpty ? key : mention.key
   }
 
-  /// All entities of a text, in their order. They do not overlap.
-  public static func all(in text: String) -> [Entity] {
+  /// The entities of a text in their order, up to `maximumCount`. They do not overlap.
+  public static func all(in text: String) -> [Entity] { first(maximumCount, in: text) }
+
+  public static func areTooMany(in text: String) -> Bool {
+    // An entity has at least two bytes, so most texts need no scan.
+    text.utf8.count > 2 * maximumCount && first(maximumCount + 1, in: text).count > maximumCount
+  }
+
+  private static func first(_ count: Int, in text: String) -> [Entity] {
     // A link has a slash, or begins with `www.`.
     var previous: UInt8 = 0
     let mayHaveLink = text.utf8.contains { byte in
@@ -32,7 +42,7 @@ public struct Entity: Equatable, Sendable {
       return byte == UInt8(ascii: "/") || byte == UInt8(ascii: ".") && previous | 0x20 == UInt8(ascii: "w")
     }
     guard mayHaveLink || mayHave("#", text) || mayHave("@", text) else { return [] }
-    return EntityScanner(text).entities()
+    return EntityScanner(text).entities(limit: count)
   }
 
   /// The tags of a text, each once.
@@ -43,7 +53,7 @@ public struct Entity: Equatable, Sendable {
 
   /// The mentions of a text in all their spellings, which may be the ids of different users.
   public static func allMentions(in text: String) -> [Entity] {
-    mayHave("@", text) ? EntityScanner(text).entities().filter { $0.kind == .mention } : []
+    mayHave("@", text) ? all(in: text).filter { $0.kind == .mention } : []
   }
 
   /// The same for all spellings of a tag or a handle.
@@ -54,7 +64,7 @@ public struct Entity: Equatable, Sendable {
 
   /// Folding can make a name many times longer. The key is cut, so that it fits into any index.
   public static func key(of name: String) -> String {
-    var key = Spelling.folded(name).unicodeScalars
+    var key = String.UnicodeScalarView(Spelling.folded(name).unicodeScalars.prefix(512))
     while String(key).utf8.count > 512 { key.removeLast() }
     return String(key)
   }

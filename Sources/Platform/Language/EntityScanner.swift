@@ -13,10 +13,10 @@ struct EntityScanner {
   /// A space beyond both ends.
   private subscript(place: Int) -> Unicode.Scalar { text.indices.contains(place) ? text[place] : " " }
 
-  func entities() -> [Entity] {
+  func entities(limit: Int = .max) -> [Entity] {
     var found: [Entity] = []
     var place = 0
-    while place < text.count {
+    while place < text.count, found.count < limit {
       guard let (kind, end) = entity(at: place) else {
         place = endOfOtherAddress(at: place) ?? place + 1
         continue

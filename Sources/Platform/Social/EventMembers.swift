@@ -31,11 +31,17 @@ struct EventMembers {
   }
 
   static func field(_ key: Range<Int>, isEscaped: Bool, _ scanner: JSONScanner) -> EventField? {
-    if isEscaped { return EventField(rawValue: scanner.text(key, isEscaped: true)) }
+    if isEscaped {
+      let name = scanner.text(key, isEscaped: true)
+      return mayBeKeyword(name) ? EventField(rawValue: name) : nil
+    }
     guard key.count < fields.count else { return nil }
     let name = UnsafeBufferPointer(rebasing: scanner.bytes[key])
     return fields[key.count].first { $0.name.elementsEqual(name) }?.field
   }
+
+  /// Swift normalizes a string to compare or hash it, which takes quadratic time for a long run of combining marks.
+  private static func mayBeKeyword(_ text: String) -> Bool { text.utf8.count <= 64 }
 
   static func isTypeName(_ name: String) -> Bool {
     (1...64).contains(name.utf8.count)
@@ -86,8 +92,14 @@ struct EventMembers {
     return digits.allSatisfy { (48...57).contains($0) } ? String(decoding: digits, as: UTF8.self) : nil
   }
 
+  /// A string that is compared with fixed words. Empty if it is too long to be one.
+  func keyword(_ field: EventField) throws(EventError) -> String {
+    let text = try string(field)
+    return Self.mayBeKeyword(text) ? text : ""
+  }
+
   /// Nil if the type is not in the catalogue.
-  func type() throws(EventError) -> EventType? { Self.types[try string(.type)] }
+  func type() throws(EventError) -> EventType? { Self.types[try keyword(.type)] }
 
   /// A text for people. It must not contain NUL, which ends strings in C.
   private func text(_ field: EventField, mayBeEmpty: Bool = false) throws(EventError) -> String {
@@ -126,9 +138,8 @@ struct EventMembers {
 
   /// Nobody should believe that a post is private.
   func requirePublic() throws(EventError) {
-    if isMissing(.visibility) || isLiteral(.visibility, "null") || name(.visibility)?.lowercased() == "public" {
-      return
-    }
+    if isMissing(.visibility) || isLiteral(.visibility, "null") { return }
+    if (try? keyword(.visibility))?.lowercased() == "public" { return }
     throw .invalid(field: "visibility", problem: "must be “public”. To keep posts from strangers, send “lock”")
   }
 
@@ -165,7 +176,7 @@ struct EventMembers {
   }
 
   private func repliers() throws(EventError) -> Repliers {
-    guard let repliers = Repliers(rawValue: try string(.repliers)) else {
+    guard let repliers = Repliers(rawValue: try keyword(.repliers)) else {
       throw .invalid(field: "repliers", problem: "must be everybody, followers, followed or nobody")
     }
     return repliers

@@ -19,5 +19,5 @@ enum LockRecord {
   }
 
   /// Whether the members of a `suspend` stand for a lock.
-  static func matches(_ members: EventMembers) -> Bool { members.name(.means) == "lock" }
+  static func matches(_ members: EventMembers) -> Bool { (try? members.keyword(.means)) == "lock" }
 }

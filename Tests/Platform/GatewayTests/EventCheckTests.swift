@@ -52,6 +52,12 @@ private func id(_ offset: Int64) -> String { EventID(milliseconds: now + offset,
     #expect(try Event(json: value) == accepted.event)
   }
 
+  @Test func onlyAnImportedTextMayHaveTooManyEntities() {
+    let post = #"{"type":"post","user_id":7,"text":"\#(String(repeating: "@a ", count: 101))""#
+    #expect(refusal(post + "}")?.code == "too_many_entities")
+    #expect(refusal(post + #","imported":true}"#) == nil)
+  }
+
   @Test func anEventWithoutAnIDGetsOne() throws {
     let accepted = try check(#"{"type":"post","user_id":7,"text":"hi"}"#).get()
     let value = try #require(accepted.value)

@@ -94,3 +94,10 @@ func spellingsOfATagCountOnce(_ spellings: [String]) {
     #expect(Terms.ofPost(text).utf8.allSatisfy { $0 >= 0x80 || allowed.contains($0) }, "\(text)")
   }
 }
+
+@Test func aTextHasALimitedNumberOfEntities() {
+  let full = String(repeating: "@a #b ", count: Entity.maximumCount / 2)
+  #expect(!Entity.areTooMany(in: full) && Entity.areTooMany(in: full + "www.example.org"))
+  #expect(Entity.all(in: full + full) == Entity.all(in: full))
+  #expect(Entity.allMentions(in: full + full).count == Entity.maximumCount / 2)
+}

@@ -25,6 +25,15 @@ typedef enum { cicu_composed, cicu_decomposed, cicu_folded } cicu_form;
 int32_t cicu_normalize(cicu_form form, const uint16_t *_Nonnull text, int32_t count, uint16_t *_Nonnull out,
                        int32_t space);
 
+/// The most characters in a row that normalization may reorder, drop, or join with the one before them.
+int32_t cicu_longest_run(cicu_form form, const uint16_t *_Nonnull text, int32_t count);
+
+/// What a character becomes before the form orders and composes. Returns its length, or less than 0 if it stays.
+int32_t cicu_decomposition(cicu_form form, int32_t c, uint16_t *_Nonnull out, int32_t space);
+
+/// The canonical combining class, by which marks are ordered. Those with 0 keep their places.
+uint8_t cicu_combining_class(int32_t c);
+
 void *_Nullable cicu_open_latin_to_ascii(void);
 
 /// Changes the text in its place. Returns its new length, or -1.

@@ -84,8 +84,14 @@ extension Feed {
       rest = rest.dropFirst(count)
     }
     var next = position
-    for post in posts.prefix(limit) { next.pass(post.post) }
-    let hasMore = posts.count > limit && next.room > 0
-    return try counted(ForYouPage(items: Array(posts.prefix(limit)), next: hasMore ? next : nil))
+    var shown: [VisiblePost] = []
+    var budget = PageBudget()
+    for post in posts.prefix(limit) where !budget.isSpent {
+      budget.charge(post)
+      next.pass(post.post)
+      shown.append(post)
+    }
+    let hasMore = posts.count > shown.count && next.room > 0
+    return try counted(ForYouPage(items: shown, next: hasMore ? next : nil))
   }
 }

@@ -9,6 +9,23 @@ public enum PostReference: Hashable, Sendable {
   case app(String, author: UserID? = nil)
 
   public init(_ text: String) { self = PostID(text).map(Self.id) ?? .app(text) }
+
+  /// Ids are bytes. Swift would normalize them, which takes quadratic time for a long run of combining marks.
+  public static func == (a: Self, b: Self) -> Bool {
+    switch (a, b) {
+    case (.id(let one), .id(let other)): one == other
+    case (.app(let one, let author), .app(let other, let otherAuthor)):
+      author == otherAuthor && one.utf8.elementsEqual(other.utf8)
+    case (.id, .app), (.app, .id): false
+    }
+  }
+
+  public func hash(into hasher: inout Hasher) {
+    switch self {
+    case .id(let post): hasher.combine(post)
+    case .app(let text, _): hasher.combine(Array(text.utf8))
+    }
+  }
 }
 
 /// Typed look-ups in the timeline's tables. They return facts, and hide nothing.
