@@ -293,10 +293,12 @@ def test_tokens_give_their_users_access(cluster, gateway, scratch):
         assert guarded.ask("GET", "/v1/users/8/notifications", headers=seven)[0] == 403
         server = {"Authorization": f"Bearer {made('any')}"}
         assert guarded.ask("POST", "/v1/events", json.dumps(post(8, "of 8")), server)[0] == 200
-        twenty = json.dumps([post(7, "mine")] * 20)
-        late = [guarded.ask("POST", "/v1/events", twenty, seven) for _ in range(10)]
-        refused = [headers for status, headers, _ in late if status == 429]
-        assert refused and {headers["Retry-After"] for headers in refused} <= {"1", "2"}
+        batch, nine = [post(9, str(number)) for number in range(50)], {"Authorization": f"Bearer {made('9')}"}
+        status, headers, answers = guarded.ask("POST", "/v1/events", json.dumps(batch), nine)
+        assert (status, headers["Retry-After"]) == (207, "1")
+        assert [answer.get("error", {}).get("code") for answer in answers] == [None] * 20 + ["busy"] * 30
+        view = {"type": "view", "user_id": 9, "post_id": answers[0]["post_id"], "millis": 5}
+        assert guarded.ask("POST", "/v1/events", json.dumps([view] * 50), nine)[0] == 200
     finally:
         assert guarded.end() == 0
 

@@ -27,7 +27,10 @@ struct Batch {
   /// The users whose events were refused because they have deleted their accounts.
   private(set) var gone: Set<UserID> = []
 
-  init(_ body: [UInt8], _ list: EventList, _ check: EventCheck, ids: inout AscendingIDs) {
+  /// `throttled` has the refusals of the events beyond the caller's `RateLimit`, by their places.
+  init(
+    _ body: [UInt8], _ list: EventList, _ check: EventCheck, throttled: [Int: Refusal] = [:], ids: inout AscendingIDs
+  ) {
     self.body = body
     isSingle = list.isSingle
     timestamp = check.now
@@ -37,7 +40,7 @@ struct Batch {
       for range in list.ranges {
         let bytes = UnsafeBufferPointer(rebasing: body[range])
         let newID = ids.next(at: check.now)
-        let result = check.check(bytes, newID: newID)
+        let result = throttled[entries.count].map { .failure($0) } ?? check.check(bytes, newID: newID)
         switch result {
         case .success(let accepted):
           switch accepted.event.action {

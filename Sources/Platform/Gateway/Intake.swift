@@ -141,22 +141,25 @@ final class Intake {
     }
     guard eventsUnderWay + list.ranges.count <= limits.events else { throw overload }
     let began = Instant(nanoseconds: MonotonicClock.nanoseconds)
+    var throttled: [Int: Refusal] = [:]
     if let user = caller.user {
-      let wait = rates.wait(user, events: list.ranges.count, now: began.nanoseconds)
-      if wait > 0 { throw Self.tooFast(wait) }
+      let types = list.ranges.map { EventType(of: UnsafeBufferPointer(rebasing: bytes[$0])) }
+      throttled = rates.charge(user, for: types, now: began.nanoseconds)
+      if throttled.count == types.count, let first = throttled[0] { throw first }
     }
 
-    let batch = self.batch(body, list, from: caller)
+    let batch = self.batch(body, list, from: caller, throttled: throttled)
     eventsUnderWay += batch.entries.count
     bytesUnderWay += body.count
     guard !batch.gone.isEmpty else { return resolve(batch, from: caller, began: began, responder) }
-    facts.reviewDeletions(of: batch.gone) { [self, list] isAnyBack in
-      resolve(isAnyBack ? self.batch(body, list, from: caller) : batch, from: caller, began: began, responder)
+    facts.reviewDeletions(of: batch.gone) { [self, list, throttled] isAnyBack in
+      let batch = isAnyBack ? self.batch(body, list, from: caller, throttled: throttled) : batch
+      resolve(batch, from: caller, began: began, responder)
     }
   }
 
-  private func batch(_ body: [UInt8], _ list: EventList, from caller: Caller) -> Batch {
-    Batch(body, list, check(caller, at: EventLoop.wallClockMilliseconds), ids: &ids)
+  private func batch(_ body: [UInt8], _ list: EventList, from caller: Caller, throttled: [Int: Refusal]) -> Batch {
+    Batch(body, list, check(caller, at: EventLoop.wallClockMilliseconds), throttled: throttled, ids: &ids)
   }
 
   /// Looks up the posts that the events name, if that is needed, and accepts them.
@@ -230,13 +233,6 @@ final class Intake {
 
   private var overload: Refusal {
     .busy("\(eventsUnderWay) events are already waiting for the brokers; send this again after a second")
-  }
-
-  private static func tooFast(_ seconds: Int) -> Refusal {
-    var refusal = Refusal.busy(
-      "this token's user has sent more than \(RateLimit.eventsPerSecond) events a second; send this again later")
-    refusal.retryAfterSeconds = seconds
-    return refusal
   }
 
   /// Gives the next group of events to the producer, unless they must wait.

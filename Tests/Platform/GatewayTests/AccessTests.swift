@@ -46,17 +46,22 @@ private let key = Array("0123456789abcdef0123456789abcdef".utf8)
     #expect(throws: TokenKey.Trouble.self) { try TokenKey.load("\(path)/below/a/file") }
   }
 
-  @Test func theRateIsLimitedOnAverage() {
+  @Test func theRateLimitCountsEachEventOfARequest() {
     var limit = RateLimit()
-    // One second's events at once, and then only at the allowed rate.
-    for number in 0..<20 { #expect(limit.wait(7, events: 1, now: 0) == 0, "\(number)") }
-    #expect(limit.wait(7, events: 1, now: 0) == 1)
-    #expect(limit.wait(8, events: 1, now: 0) == 0)
-    #expect(limit.wait(7, events: 1, now: 50_000_000) == 0)
-    #expect(limit.wait(7, events: 1, now: 50_000_000) == 1)
-    // A large batch, for example after an outage, is accepted as a whole. It delays later events.
-    #expect(limit.wait(9, events: 1000, now: 0) == 0)
-    #expect(limit.wait(9, events: 1, now: 0) == 50)
-    #expect(limit.wait(9, events: 1, now: 49_100_000_000) == 0)
+    func stored(_ count: Int, by user: UserID = 7, at now: Int64) -> [Int] {
+      let refusals = limit.charge(user, for: Array(repeating: .post, count: count), now: now)
+      return (0..<count).filter { refusals[$0] == nil }
+    }
+    #expect(stored(1000, at: 0) == Array(0..<20))
+    #expect(stored(1, at: 0) == [] && stored(1, by: 8, at: 0) == [0])
+    #expect(stored(2, at: 50_000_000) == [0])
+    // Refused events cost nothing, so the rest of a batch gets through at the full rate.
+    #expect(stored(980, at: 1_050_000_000) == Array(0..<20))
+  }
+
+  @Test func viewsAndClicksHaveABudgetOfTheirOwn() {
+    var limit = RateLimit()
+    let types: [EventType?] = Array(repeating: .view, count: 200) + [.click] + Array(repeating: .like, count: 20) + [nil]
+    #expect(limit.charge(7, for: types, now: 0).keys.sorted() == [200, 221])
   }
 }

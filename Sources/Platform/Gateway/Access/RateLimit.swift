@@ -1,22 +1,46 @@
 import Social
 
-/// Limits how many events a token's user may write per second on average. The same number may come at once.
+/// Limits how many events a token's user may write per second. The same number may come at once.
 struct RateLimit {
-  static let eventsPerSecond: Int64 = 20
-  private static let nanosecondsPerEvent: Int64 = 1_000_000_000 / eventsPerSecond
-  private static let maximumUsers = 100_000
+  /// An app reports views and clicks by itself, so they must not use up the budget for what its user does.
+  enum Budget {
+    case actions, viewsAndClicks
 
-  /// The time until which each user has used the allowed rate.
-  private var usedUp: [UserID: Int64] = [:]
+    /// `type` is nil for an invalid event.
+    init(for type: EventType?) { self = type == .view || type == .click ? .viewsAndClicks : .actions }
 
-  /// Counts events. Returns the number of seconds until the user may write again, or 0 if the user may write now. A
-  /// batch is always accepted as a whole, and then delays the next one.
-  mutating func wait(_ user: UserID, events: Int, now: Int64) -> Int {
-    let until = max(usedUp[user] ?? 0, now)
-    // A user may be one second ahead of the rate.
-    guard until - now < 1_000_000_000 else { return Int((until - now) / 1_000_000_000) }
-    if usedUp.count >= Self.maximumUsers { usedUp = usedUp.filter { $0.value > now } }
-    usedUp[user] = until + Int64(events) * Self.nanosecondsPerEvent
-    return 0
+    /// The largest page has 200 posts.
+    var eventsPerSecond: Int64 { self == .actions ? 20 : 200 }
+
+    var refusal: Refusal {
+      let events = self == .actions ? "events" : "views and clicks"
+      return .busy(
+        "this token's user has sent more than \(eventsPerSecond) \(events) a second; "
+          + "send the refused ones again after a second")
+    }
+  }
+
+  private struct Account: Hashable {
+    var user: UserID
+    var budget: Budget
+  }
+
+  private static let second: Int64 = 1_000_000_000
+  private static let maximumAccounts = 100_000
+
+  /// The time until which each account has used the allowed rate.
+  private var usedUntil: [Account: Int64] = [:]
+
+  /// Counts the events of a request in their order. Returns the refusals of those beyond their budget, by their places.
+  /// `now`: nanoseconds of the monotonic clock.
+  mutating func charge(_ user: UserID, for types: [EventType?], now: Int64) -> [Int: Refusal] {
+    if usedUntil.count >= Self.maximumAccounts { usedUntil = usedUntil.filter { $0.value > now } }
+    var refusals: [Int: Refusal] = [:]
+    for (place, type) in types.enumerated() {
+      let account = Account(user: user, budget: Budget(for: type))
+      let until = max(usedUntil[account] ?? now, now) + Self.second / account.budget.eventsPerSecond
+      if until - now <= Self.second { usedUntil[account] = until } else { refusals[place] = account.budget.refusal }
+    }
+    return refusals
   }
 }
