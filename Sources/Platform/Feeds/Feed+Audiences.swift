@@ -119,7 +119,7 @@ extension FeedReader {
   /// The private accounts whose answer a user waits for.
   public func requested(by user: UserID) throws(DatabaseError) -> [UserID] {
     try read(as: user, follows: Feed.maximumFollowed) { feed throws(DatabaseError) in
-      try feed.present(feed.closed(among: feed.followed(by: user)).sorted())
+      try feed.present(feed.closed(among: feed.followed()).sorted())
     }
   }
 

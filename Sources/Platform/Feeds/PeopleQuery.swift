@@ -59,7 +59,7 @@ extension FeedReader {
   /// Followed users who are not hidden, suspended or deleted, at most as many as a timeline considers.
   public func followed(by user: UserID) throws(DatabaseError) -> [UserID] {
     try read(as: user, follows: Feed.maximumFollowed) { feed throws(DatabaseError) in
-      let all = try feed.present(feed.followed(by: user))
+      let all = try feed.present(feed.followed())
       let closed = try feed.closed(among: all)
       return all.filter { !closed.contains($0) }
     }

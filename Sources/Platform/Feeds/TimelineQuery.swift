@@ -9,7 +9,7 @@ extension FeedReader {
   /// The posts and shares of a user and of followed users. `limit` is at most 200.
   public func timeline(of user: UserID, limit: Int, before: EventID? = nil) throws(DatabaseError) -> TimelinePage {
     try read(as: user, follows: Feed.maximumFollowed) { feed throws(DatabaseError) in
-      try feed.page(of: [user] + feed.followed(by: user), limit: limit, before: before)
+      try feed.page(of: [user] + feed.followed(), limit: limit, before: before)
     }
   }
 
@@ -25,19 +25,14 @@ extension FeedReader {
 }
 
 extension Feed {
-  /// The largest number of followed users to consider. This limits the cost of a request.
-  static let maximumFollowed = 5000
+  /// The most follows that a request loads. Users can have more rows than their limit: follows of deleted accounts and
+  /// declined requests do not count for it, and concurrent requests can pass it.
+  static let maximumFollowed = 2 * Bond.maximumFollows
 
-  /// `user` is the viewer, who was read with `maximumFollowed` follows.
-  func followed(by user: UserID) throws(DatabaseError) -> [UserID] {
-    var all = follows
-    let mostHidden = viewer.isPartial ? Self.maximumFollowed : viewer.estranged.count
-    if all.count == Self.maximumFollowed, mostHidden > 0 {
-      all = try view.bonds(of: [user], .follow, limit: Self.maximumFollowed + mostHidden)
-    }
-    try loadBlocks(with: all.map(\.recipient))
-    return all.filter { viewer.heeds($0) && !viewer.relations.isRemoved($0) }.prefix(Self.maximumFollowed).map(
-      \.recipient)
+  /// The viewer must have been read with `maximumFollowed` follows.
+  func followed() throws(DatabaseError) -> [UserID] {
+    try loadBlocks(with: follows.map(\.recipient))
+    return follows.filter(viewer.heeds).map(\.recipient)
   }
 
   /// Posts and shares of these people. Each post stands once on all pages, at its newest position.

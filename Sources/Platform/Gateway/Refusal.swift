@@ -51,6 +51,12 @@ struct Refusal: Error, Equatable {
     case .unknownRequest: self = .notReady("the follow request cannot be looked up now; send this again later")
     case .longerSuspension:
       self.init(409, "already_suspended", "a longer suspension is in force; to shorten it, send “unsuspend” first", field: "until")
+    case .tooManyFollows:
+      let problem = "a user can follow at most \(Bond.maximumFollows) accounts, including requests; the follower must unfollow some first"
+      self.init(409, "too_many_follows", problem, field: "target_id")
+    case .alreadyLocked:
+      let problem = "the account is private already, so this would accept nobody; send “accept_follower” for each request"
+      self.init(409, "already_locked", problem, field: "keep_followers")
     case .postDeleted: self.init(403, "post_deleted", "this post was deleted", field: "post_id")
     case .handleTaken: self.init(409, "handle_taken", "another user has this handle; choose another one", field: "handle")
     case .suspended: self.init(403, "suspended", "this account is suspended", field: "user_id")

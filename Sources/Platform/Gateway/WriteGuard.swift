@@ -124,6 +124,9 @@ struct WriteGuard: Sendable {
   /// Refuses what the rules forbid, and orders the rest. Each event of the request counts for those after it.
   func refuse(_ suspects: [Event], in batch: inout Batch, given stored: WriteFacts) {
     var facts = stored
+    let followers = Set(suspects.compactMap(\.follower))
+    facts.follows.adopt(before.follows, for: followers)
+    facts.follows.adopt(recent.follows, for: followers)
     for event in suspects {
       facts.adopt(before, for: event)
       facts.adopt(recent, for: event)

@@ -27,6 +27,9 @@ public struct Bond: Hashable, Sendable {
     case user(UserID)
   }
 
+  /// The most accounts that one user may follow, including requests that wait for an answer.
+  public static let maximumFollows = 5000
+
   public var user: UserID
   public var kind: Kind
   public var target: Target

@@ -19,6 +19,7 @@ public struct WriteFacts: Sendable {
   package var retries: Set<PostID> = []
   /// The values that the new events overwrite.
   package var registers = Registers()
+  package var follows = FollowLists()
   /// The last changes of each bond that `learn` has seen, in order.
   private var changes: [Bond: [Relations.State]] = [:]
   /// The events that change access and that `learn` has seen, by user and id.
@@ -51,6 +52,9 @@ public struct WriteFacts: Sendable {
     if event.changesAccess, let bond = Bond.of(event)?.bond {
       relations.learn(bondOrLock: bond, state)
       changes[bond] = Array(changes[bond, default: []].suffix(Self.maximumChangesOfBond - 1)) + [state]
+      if bond.kind == .follow {
+        follows.learn(bond.user, follows: bond.target.user, relations.holds(bond.user, .follow, bond.target.user))
+      }
     }
     if let target = event.removal { relations.addDeletion(of: target, at: arrival) }
     for sanction in event.ruling?.sanctions ?? [] { relations.learn(sanction, state) }

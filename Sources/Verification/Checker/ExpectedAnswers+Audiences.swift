@@ -144,6 +144,7 @@ extension ExpectedAnswers {
     case "comment": return isBarred(event, by: keepers(of: event)) || isUnwelcome(event)
     case "edit": return isBarred(event, by: comment.map(keepers) ?? []) || isUnwelcome(event)
     case "hide": return top(of: event).isFirst && comment.map(keepers)?.contains(event.user) != true
+    case "lock": return event.keepsFollowers && isLocked(event.user)
     case "limit_replies", "mute_thread": return comment != nil
     case "accept_follower": return !follows.contains { $0.user == event.other && $0.other == event.user }
     default: return false

@@ -19,7 +19,8 @@ private struct Writer {
     -> String
   {
     let idField = id.map { #","id":"\#(EventID(atLeast: start + $0))""# } ?? ""
-    let body = Array(#"{"type":"\#(type)","user_id":\#(user),"target_id":\#(3 - user)\#(idField)\#(more)}"#.utf8)
+    let target = ["lock", "unlock"].contains(type) ? "" : #","target_id":\#(3 - user)"#
+    let body = Array(#"{"type":"\#(type)","user_id":\#(user)\#(target)\#(idField)\#(more)}"#.utf8)
     let list = try body.withUnsafeBufferPointer { try EventList($0, maximum: 1) }
     var batch = Batch(body, list, EventCheck(counts: .standard, now: start + time), ids: &ids)
     writeGuard.refuse(batch.accepted, in: &batch, given: stored)
@@ -59,4 +60,13 @@ func anActionWinsAfterTheClockWasSetBack(_ first: String, _ second: String) thro
   #expect(try writer.send("follow", at: 0, #","gateway_stamp":1"#) == "invalid")
   #expect(try writer.send("follow", at: 0, #","gateway_arrival":1"#) == "invalid")
   #expect(try writer.send("lock", at: 0, #","keep_followers":"yes""#) == "invalid")
+}
+
+@Test func aSecondLockCannotKeepFollowersUnlessItIsARetry() throws {
+  var writer = Writer()
+  let keep = #","keep_followers":true"#
+  #expect(try writer.send("lock", at: 10, id: 10, keep) == "10")
+  #expect(try writer.send("lock", at: 20, id: 10, keep) == "20")
+  #expect(try writer.send("lock", at: 30, keep) == "already_locked")
+  #expect(try writer.send("lock", at: 40) == "40")
 }

@@ -43,7 +43,9 @@ private struct FollowModel {
     return isLocked && state == .asked ? .waiting : .follower
   }
 
-  func allows(_ step: Step) -> Bool { step != .accept || status != .stranger }
+  func allows(_ step: Step) -> Bool {
+    step == .lockAndKeep ? !isLocked : step != .accept || status != .stranger
+  }
 
   /// `keeps` is false if the follow is dated after the lock. It then fails closed, and becomes a request.
   mutating func take(_ step: Step, keeps: Bool) {
@@ -53,7 +55,7 @@ private struct FollowModel {
     case .accept: state = .accepted
     case .lock: isLocked = true
     case .lockAndKeep:
-      if state == .asked, !isLocked, !isBlocked, keeps { state = .kept }
+      if state == .asked, !isBlocked, keeps { state = .kept }
       isLocked = true
     case .unlock:
       if state == .kept { state = .asked }

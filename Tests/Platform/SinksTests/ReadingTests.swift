@@ -227,3 +227,20 @@ import Testing
   }
   #expect(model.scores([(0, 1), (9, 1)]) == Array(model.weights[0..<4]))
 }
+
+@Test(arguments: Store.allCases) func followsThatHaveLapsedTakeNoRoomFromOthers(_ store: Store) throws {
+  let world = try World(store)
+  try world.send(together: users(101...100 + Int64(Bond.maximumFollows)).map { world.event(1, .follow($0)) })
+  func isRefused(_ target: UserID) throws -> Bool {
+    let follow = world.event(1, .follow(target))
+    let objection = try world.reader.facts(forWriting: [follow]).objection(to: follow)
+    if objection == nil { try world.send(follow) }
+    return objection == .tooManyFollows
+  }
+  #expect(try isRefused(9001))
+  try world.add(101, .deleteAccount)
+  try world.add(102, .removeFollower(1))
+  #expect(try [isRefused(9001), isRefused(9002), isRefused(9003)] == [false, false, true])
+  try world.add(9002, .post(text: "last"))
+  #expect(try world.timeline(1) == ["last"])
+}

@@ -25,7 +25,7 @@ struct Nearness {
 
   /// `tastes` are the authors that the reader cares about, the newest first.
   init(to reader: UserID, tastes: [UserID], _ feed: Feed) throws(DatabaseError) {
-    let followed = try Set(feed.followed(by: reader))
+    let followed = try Set(feed.followed())
     let unwanted = try Set(feed.view.rejected(by: reader)).subtracting(followed).union([reader])
     func isWanted(_ user: UserID) -> Bool { !unwanted.contains(user) && !feed.viewer.hides(user) }
     self.unwanted = unwanted

@@ -16,6 +16,7 @@ extension TimelineView {
     SELECT 1 FROM post WHERE user = ?1 AND id = ?2
     UNION ALL SELECT 1 FROM bond WHERE user = ?1 AND kind = \(bond: .like) AND target = ?3 AND id = ?2
     """
+  private static let followsQuery = "SELECT target, stamp FROM bond WHERE user = ?1 AND kind = ?2"
 
   /// Once the threads are known, most events need only one more round trip.
   fileprivate func facts(forWriting events: [Event], recent: Threads) throws(DatabaseError) -> WriteFacts {
@@ -29,13 +30,31 @@ extension TimelineView {
     let stored = LookUp(Self.storedQuery, keys, isOwn: true) { place, _ in
       facts.stored.insert(publishing[place].postID)
     }
-    try rows.run(found.lookUps(forWriting: events, in: facts) + [stored] + registers.written(by: events))
+    let followers = Array(Set(events.compactMap(\.follower)))
+    var followed = [[Reaction]](repeating: [], count: followers.count)
+    let follows = LookUp(Self.followsQuery, followers.map { [$0, Bond.Kind.follow.rawValue] }, isOwn: true) {
+      followed[$0].append(Reaction(followers[$0], to: .user($1.user(0)), at: $1.integer(1)))
+    }
+    try rows.run(found.lookUps(forWriting: events, in: facts) + [stored, follows] + registers.written(by: events))
+    for (user, all) in zip(followers, followed) {
+      facts.follows.set(stored: Set(all.map(\.recipient)), lapsed: try lapsed(among: all, of: user), of: user)
+    }
     facts.relations = found.relations
     facts.registers = registers.found
     facts.retries = try retries(among: events, given: facts)
     try addHandles(wantedBy: events, to: &facts)
     facts.hasStoredFacts = true
     return facts
+  }
+
+  /// The targets that have removed the user or deleted their accounts. It takes a look-up for each follow, so it is
+  /// left out where the limit is far.
+  private func lapsed(among follows: [Reaction], of user: UserID) throws(DatabaseError) -> Set<UserID> {
+    guard follows.count > Bond.maximumFollows / 2 else { return [] }
+    let answers = RelationRows()
+    try rows.run([answers.acceptances(of: user)])
+    let removed = follows.filter { answers.relations.isRemoved($0) }
+    return try rows.gone(among: follows.map(\.recipient)).union(removed.map(\.recipient))
   }
 
   private func threads(of events: [Event], recent: Threads) throws(DatabaseError) -> Threads {

@@ -22,7 +22,7 @@ extension WriteFacts {
   public enum Objection: Sendable {
     case blocked, postDeleted, handleTaken, suspended, takenDown, notOwnThread
     case privateThread, privateShare, repliesLimited, notFirstPost
-    case noRequest, unknownRequest, longerSuspension
+    case noRequest, unknownRequest, longerSuspension, tooManyFollows, alreadyLocked
   }
 
   /// Why a new event is refused. The present decides, because a client can put any time into an id.
@@ -41,15 +41,21 @@ extension WriteFacts {
       return event.restored.flatMap(relations.deletion) == nil ? nil : .postDeleted
     case .acceptFollower(let guest):
       // Reads cannot undo this one: it would admit a future request that the owner has never seen.
-      if let follow = relations.follow(by: guest, of: event.user), relations.isInForce(follow: follow) { return nil }
-      return hasStoredFacts ? .noRequest : .unknownRequest
+      guard let follow = relations.follow(by: guest, of: event.user), relations.isInForce(follow: follow) else {
+        return hasStoredFacts ? .noRequest : .unknownRequest
+      }
+      return follows.exceedsLimit(guest, following: event.user) ? .tooManyFollows : nil
+    case .follow(let target):
+      if follows.has(event.user, following: target) { return nil }
+      return follows.exceedsLimit(event.user, following: target) ? .tooManyFollows : nil
+    case .lock: return event.keepsFollowers && relations.locks[event.user]?.holds == true ? .alreadyLocked : nil
     case .hide(let reply): return mayHide(reply, event.user) ? nil : .notOwnThread
     case .limitReplies(let post, _), .muteThread(let post):
       return relations.threads.parents[post] == nil ? nil : .notFirstPost
     case .profile(let parts):
       guard let handle = parts[.handle] else { return nil }
       return isTaken(handle, for: event.user) ? .handleTaken : nil
-    case .post, .unshare, .unlike, .delete, .follow, .unfollow, .mute, .unmute, .block, .unblock, .lock, .unlock,
+    case .post, .unshare, .unlike, .delete, .unfollow, .mute, .unmute, .block, .unblock, .unlock,
       .removeFollower, .dismissSuggestion, .unmuteThread, .deleteAccount, .report, .unhide, .markRead,
       .view, .click, .save, .bookmark, .unsave, .react, .system:
       return nil
