@@ -3,11 +3,6 @@ import Sinks
 import Social
 import Visibility
 
-/// Whether the authors whom one answer has met are private. A thread's first post thus spares its replies a look-up.
-final class KnownAudiences {
-  fileprivate var isLocked: [UserID: Bool] = [:]
-}
-
 /// Loads the facts about private accounts.
 extension Feed {
   /// The viewer with the access that decides about these posts. `around` has their threads, and gets the owners' locks.
@@ -23,17 +18,18 @@ extension Feed {
         locked.insert(post.post.author)
       }
     }
-    if let user = viewer.user, owners.contains(user) { audiences.isLocked[user] = viewer.isLocked }
-    if let first = posts.first ?? nil { audiences.isLocked[first.post.author] = first.isAuthorLocked }
-    let unknown = owners.filter { around.locks[$0] == nil && audiences.isLocked[$0] == nil }
-    for (owner, lock) in try view.locks(of: Array(unknown)) { audiences.isLocked[owner] = lock.holds }
-    for owner in owners where around.locks[owner] == nil {
+    let unknown = owners.filter { around.locks[$0] == nil }
+    let stored = try view.lockHistories(of: unknown.filter { $0 != viewer.user })
+    for owner in unknown {
+      let isLocked = owner == viewer.user ? viewer.isLocked : !stored.isPublic(owner)
       // Without a time, the lock hides the thread from strangers, but makes no reply uninvited.
-      around.locks[owner] = Relations.State(stamp: .max, holds: audiences.isLocked[owner] ?? true)
+      around.locks[owner] = Relations.State(stamp: .max, holds: isLocked)
+      around.privatePasts[owner] = stored.privatePasts[owner]
     }
     for owner in locked where around.isPublic(owner) { around.locks[owner] = nil }
     locked.formUnion(around.threads.privateOwners)
-    return try informedViewer(visiting: locked.union(owners.filter { !around.isPublic($0) }))
+    locked.formUnion(owners.filter { !around.isPublic($0) || around.privatePasts[$0] != nil })
+    return try informedViewer(visiting: locked)
   }
 
   /// The viewer with the access to these private accounts.

@@ -10,7 +10,6 @@ struct Feed {
   /// The viewer's first follows, if they were asked for.
   let follows: [Reaction]
   let cleared: ClearedChecks.Access?
-  let audiences = KnownAudiences()
   /// See `FeedReader.preloadedBlocks`.
   var preloadedBlocks = TimelineView.preloadedBlocks
 

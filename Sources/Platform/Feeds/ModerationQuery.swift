@@ -97,7 +97,7 @@ extension FeedReader {
     let erased = Set(try view.erasedByModerators(among: ids.filter { posts[$0] == nil }).map(Bond.Target.post))
     let versions = try view.reportedVersions(of: targets.filter { !erased.contains($0) }, count: mostVersions, now: now)
     let absences = try view.absences(among: targets.map(\.user))
-    let unreadable = try unreadable(among: ids, for: moderator, view)
+    let unreadable = try unreadable(among: ids, stored: posts, for: moderator, view)
     var subjects: [Bond.Target: Moderated] = [:]
     for target in targets {
       let post = target.post.flatMap { posts[$0] }
@@ -116,15 +116,22 @@ extension FeedReader {
     return subjects
   }
 
-  /// The posts in private threads that the moderator may read neither as a follower nor for an open case.
-  private static func unreadable(among posts: [PostID], for moderator: Moderator, _ view: TimelineView)
-    throws(DatabaseError) -> Set<PostID>
-  {
+  /// The private posts and replies that the moderator may read neither as a follower nor for an open case.
+  private static func unreadable(
+    among posts: [PostID], stored: [PostID: PostFacts], for moderator: Moderator, _ view: TimelineView
+  ) throws(DatabaseError) -> Set<PostID> {
     let around = try view.audiences(of: posts)
+    func owner(_ post: PostID) -> UserID { around.threads.top(of: post).author }
     let restricted = posts.filter { around.threads.firstPost(of: $0).map(around.isPrivate) ?? true }
+    let past = Set(posts).subtracting(restricted).filter { id in
+      // Of a deleted reply, only the id tells the time.
+      let deleted = PostFacts(id, text: "", about: around.threads.parents[id], stamp: id.id.milliseconds)
+      return around.isFromPrivatePast(stored[id] ?? deleted)
+    }
     let feed = Feed(view: view, viewer: Viewer(moderator.user), follows: [], cleared: nil)
-    let viewer = try feed.informedViewer(visiting: Set(restricted.map { around.threads.top(of: $0).author }))
-    let foreign = restricted.filter { around.threads.firstPost(of: $0).map { viewer.readsPrivate($0.author) } != true }
+    let viewer = try feed.informedViewer(visiting: Set(restricted.map(owner) + past.map(owner)))
+    var foreign = restricted.filter { around.threads.firstPost(of: $0).map { viewer.readsPrivate($0.author) } != true }
+    foreign += past.filter { !viewer.isAdmitted(toPastOf: owner($0), given: around) }
     var unreadable: Set<PostID> = []
     for (author, own) in Dictionary(grouping: foreign, by: \.author) {
       let cases = try view.openCases(about: author, for: moderator)

@@ -64,7 +64,7 @@ public struct VisiblePost: Sendable, Equatable {
   /// It stands for a post that is not shown, and only leads to the replies below it.
   public internal(set) var isPlaceholder = false
   public let repliers: Repliers
-  /// Whether a private account has begun its thread.
+  /// Whether a private account has begun its thread, or it is from that account's `PrivatePast`.
   public internal(set) var isPrivate = false
   /// Whether the viewer has muted its thread.
   public internal(set) var isThreadMuted = false

@@ -71,7 +71,7 @@ public struct Relations: Sendable, Equatable {
   public struct State: Sendable, Equatable {
     public var stamp: Int64
     public var holds: Bool
-    /// When a late follow or an imported lock reached the log.
+    /// When a late follow, an imported lock or an unlock reached the log.
     package var arrival: Int64?
     /// For a lock with `keep_followers`: the follows up to this time count as accepted.
     package var keptUntil: Int64?
@@ -85,7 +85,8 @@ public struct Relations: Sendable, Equatable {
     package init(after event: Event, arrival: Int64) {
       stamp = event.stamp(arrival: arrival)
       holds = event.type.traits.bond?.begins ?? (event.ruling?.kind == .impose)
-      if event.type == .follow && event.isLate(arrival: arrival) || event.type == .lock && event.isImported {
+      let isLateFollow = event.type == .follow && event.isLate(arrival: arrival)
+      if isLateFollow || event.type == .lock && event.isImported || event.type == .unlock {
         self.arrival = event.arrival(timestamp: arrival)
       }
       keptUntil = event.keepsFollowers ? stamp : nil
@@ -114,6 +115,8 @@ public struct Relations: Sendable, Equatable {
 
   /// The locks of the accounts that were looked up. Any other account counts as private.
   public var locks: [UserID: State] = [:]
+  /// It is looked up together with an account's lock.
+  package var privatePasts: [UserID: PrivatePast] = [:]
   /// Whether it is certain that no lock matters, so that none was looked up.
   public var hasNoLocks = false
   /// The limits on replies, by the first posts of their threads.
@@ -131,6 +134,7 @@ public struct Relations: Sendable, Equatable {
   /// A late change does nothing. A repeated lock neither accepts the waiting requests nor drops kept followers.
   public mutating func learn(lockOf user: UserID, _ state: State) {
     guard state.stamp >= locks[user]?.stamp ?? .min else { return }
+    if let lock = locks[user], lock.holds { privatePasts[user, default: PrivatePast()].note(state, after: lock) }
     if state.holds, locks[user]?.holds == true {
       locks[user]?.stamp = state.stamp
     } else {

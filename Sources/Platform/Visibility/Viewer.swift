@@ -13,6 +13,8 @@ public struct Viewer: Sendable, Equatable {
   private var checkedUsers: Set<UserID>?
   /// For a page, the private accounts that were found to let the user read.
   var hosts: Set<UserID> = []
+  /// For a page, the public accounts that were found to let the user read their `PrivatePast`.
+  var formerHosts: Set<UserID> = []
   /// Nil unless the user reads as a moderator.
   public var sight: Moderator.Sight?
   /// For a moderator, the private posts whose takedowns can be appealed.

@@ -37,11 +37,35 @@ extension Expected {
     return (Array(starts.values), deletions, takedowns)
   }
 
+  /// The times in which accounts were private, up to each one's last lock or unlock.
+  var privatePeriods: [(user: CheckedUser, since: Int64, until: Int64)] {
+    var periods: [(user: CheckedUser, since: Int64, until: Int64)] = []
+    var newest: [CheckedUser: CheckedEvent] = [:]
+    var starts: [CheckedUser: CheckedEvent] = [:]
+    for event in events where ["lock", "unlock"].contains(event.type) {
+      let last = newest[event.user]
+      guard last?.stamp ?? .min <= event.stamp else { continue }
+      newest[event.user] = event
+      guard let last, last.type == "lock", let start = starts[event.user] else {
+        starts[event.user] = event
+        continue
+      }
+      if event.type == "unlock" {
+        let withdrawsImport = start.isImported && event.stamp < start.arrival
+        periods.append((event.user, withdrawsImport ? start.arrival : last.stamp, max(event.stamp, event.arrival)))
+      } else if last.stamp < event.stamp {
+        periods.append((event.user, last.stamp, event.stamp))
+      }
+    }
+    return periods
+  }
+
   private var lockHistoryRows: [String] {
     let (starts, deletions, takedowns) = lockHistory
     let imported = starts.filter(\.isImported).map { "\($0.user)|6|\($0.user)|\($0.arrival)|0" }
     let keeping = starts.filter(\.keepsFollowers).map { "\($0.user)|6|\($0.user)|\($0.stamp)|1" }
-    return imported + keeping + deletions.map { "\($0.user)|7|\($0.about)|0|0" }
+    let periods = privatePeriods.map { "\($0.user)|9|\($0.user)|\($0.since)|\($0.until)" }
+    return imported + keeping + periods + deletions.map { "\($0.user)|7|\($0.about)|0|0" }
       + takedowns.map { "\($0.user)|8|\($0.about)|0|0" }
   }
 

@@ -66,6 +66,21 @@ extension ExpectedAnswers {
     top.isFirst && (!isPrivate(top) || top.owner == viewer || isAccepted(viewer, by: top.owner))
   }
 
+  /// False if a reply in a public thread was written or edited while that was private, and not for the viewer.
+  func keepsAudience(of reply: CheckedEvent) -> Bool {
+    let top = top(of: reply)
+    guard reply.type == "comment", !isPrivate(top), reply.user != top.owner, viewer != top.owner else { return true }
+    let times = post(reply.post) == nil ? [reply.time] : [reply.stamp, outcomes.edited(reply).stamp ?? reply.stamp]
+    let wasPrivate = privatePeriods.contains { period in
+      period.user == top.owner && times.contains { period.since <= $0 && $0 <= period.until }
+    }
+    if !wasPrivate || isAccepted(viewer, by: top.owner) { return true }
+    guard !gone.contains(top.owner), let lock = lockStarts.first(where: { $0.user == top.owner }), lock.keepsFollowers,
+      let follow = bond(viewer, "follow", top.owner), follow.arrival <= lock.stamp
+    else { return false }
+    return acceptanceLasts(of: viewer, by: top.owner, since: lock.stamp)
+  }
+
   func reads(_ owner: CheckedUser) -> Bool { !isLocked(owner) || owner == viewer || isAccepted(viewer, by: owner) }
 
   /// Whether the viewer may read the thread of an event, and the user's page if it is a share or ends one.

@@ -53,7 +53,8 @@ extension ExpectedAnswers {
     let open = lastOfEach.values.sorted { $0.id > $1.id }
     var met: Set<String> = []
     return open.filter { met.insert($0.target).inserted }.map { newest in
-      let mayRead = newest.about.isEmpty || readsThread(top(of: newest)) || hasCase(newest.about, of: newest.other)
+      let isReader = readsThread(top(of: newest)) && writtenByName[newest.about].map(keepsAudience) != false
+      let mayRead = newest.about.isEmpty || isReader || hasCase(newest.about, of: newest.other)
       let copies = mayRead ? evidence(about: newest.target, now: now) : []
       let reporters = open.filter { $0.target == newest.target }.map { gone.contains($0.user) ? "left" : "\($0.user)" }
       let text = post(newest.about).map { outcomes.edited($0).text } ?? ""

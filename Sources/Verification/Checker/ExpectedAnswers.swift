@@ -19,6 +19,7 @@ public struct ExpectedAnswers {
   let privateDeletions: Set<String>
   /// The same for takedowns, also undone ones.
   let privateTakedowns: Set<String>
+  let privatePeriods: [(user: CheckedUser, since: Int64, until: Int64)]
   let limits: [CheckedEvent]
   /// The events that were not undone, the newest first.
   let lasting: [CheckedEvent]
@@ -44,6 +45,7 @@ public struct ExpectedAnswers {
     lockStarts = histories.flatMap { $0.starts }
     privateDeletions = Set(histories.flatMap { $0.deletions }.map(\.about))
     privateTakedowns = Set(histories.flatMap { $0.takedowns }.map(\.about))
+    privatePeriods = logs.flatMap(\.privatePeriods)
     limits = logs.flatMap(\.limits)
     lasting = living.filter(outcomes.lasts).sorted { $0.id > $1.id }
     for event in lasting.reversed() {
@@ -109,7 +111,8 @@ public struct ExpectedAnswers {
   func shows(_ event: CheckedEvent) -> Bool {
     if hides(event.user) || !counts(event) || !isInAudience(of: event) { return false }
     switch event.type {
-    case "comment": return event.user == viewer || !hidesReplies(to: event.other, around: event)
+    case "comment":
+      return event.user == viewer || !hidesReplies(to: event.other, around: event) && keepsAudience(of: event)
     case "share": return post(event.about).map(shows) == true
     default: return true
     }

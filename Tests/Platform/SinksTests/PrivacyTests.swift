@@ -93,6 +93,63 @@ extension World {
 }
 
 @Test(arguments: Store.allCases, [false, true])
+func anUnlockLeavesOthersRepliesToTheirAudience(_ store: Store, keepsFollowers: Bool) throws {
+  let world = try World(store)
+  let reader: UserID = 4
+  let post = try world.add(owner, .post(text: "a"))
+  for guest in [friend, reader] { try world.add(guest, .follow(owner)) }
+  try world.add(friend, .comment(post, text: "reply before"))
+  let edited = try world.add(friend, .comment(post, text: "reply"))
+  var lock = world.event(owner, .lock)
+  lock.keepsFollowers = keepsFollowers
+  try world.send(lock)
+  for guest in keepsFollowers ? [] : [friend, reader] { try world.add(owner, .acceptFollower(guest)) }
+  try world.add(friend, .edit(edited, text: "reply edited"))
+  try world.add(owner, .comment(post, text: "reply of the owner"))
+  try world.add(owner, .lock)
+  let backdated = world.event(owner, .unlock)
+  let during = try world.add(friend, .comment(post, text: "reply during"))
+  try world.add(reader, .report(.post(during), reason: "odd"))
+  try world.send(backdated)
+  try world.add(friend, .comment(post, text: "reply after"))
+  try world.add(stranger, .follow(owner))
+
+  let open = ["reply after", "reply of the owner", "reply before"]
+  #expect(try world.search("reply") == open && world.search("reply", as: stranger) == open)
+  #expect(try world.reader.feeds.wholeThread(.id(post), limit: 9)?.replies.items.map(\.text) == open)
+  for viewer in [owner, friend, reader] { #expect(try world.search("reply", as: viewer).count == 5) }
+  #expect(try world.post(during, as: reader)?.isPrivate == true)
+  try world.add(owner, .removeFollower(reader))
+  #expect(try world.search("reply", as: reader) == open)
+  let queue = try world.reader.feeds.queue(for: Moderator(reader), now: world.now, limit: 9)
+  #expect(queue.items.map(\.subject.isPrivate) == [true], "a moderator's own report opens no case")
+  #expect(try world.differences() == [])
+}
+
+@Test(arguments: Store.allCases, [false, true])
+func onlyAnImportsOwnUnlockOpensTheRepliesOfTheAppsPast(_ store: Store, isImported: Bool) throws {
+  let world = try World(store)
+  try world.add(friend, .comment(world.add(owner, .post(text: "a")), text: "reply"))
+  var lock = Event(id: EventID(atLeast: 0), user: owner, .lock)
+  lock.isImported = true
+  world.wait(hours: 1)
+  try world.send(lock)
+  var unlock = world.event(owner, .unlock)
+  if isImported { unlock.id = EventID(milliseconds: 0, random: (0, 1)) }
+  unlock.isImported = isImported
+  try world.send(unlock)
+  #expect(try world.search("reply") == (isImported ? ["reply"] : []))
+  #expect(try world.differences() == [])
+}
+
+@Test func aSlowClockDatesNoReplyBeforeTheLock() throws {
+  let world = try World(.files)
+  let reply = world.event(friend, .comment(try world.add(owner, .post(text: "a")), text: "reply"))
+  try world.add(owner, .lock)
+  #expect(try world.reader.facts(forWriting: [reply]).placement(of: reply, now: world.now + 5) == .stamped(world.now))
+}
+
+@Test(arguments: Store.allCases, [false, true])
 func aThreadThatWasTakenDownWhilePrivateStaysPrivate(_ store: Store, isUpgraded: Bool) throws {
   let world = try World(store)
   let post = try world.add(owner, .post(text: "a"))

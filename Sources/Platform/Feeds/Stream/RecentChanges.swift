@@ -74,6 +74,7 @@ final class RecentChanges {
         facts.relations.limits[top] = nil
         facts.relations.threads.takedowns[top]?.holds = true
         facts.relations.locks[top.author]?.keptUntil = nil
+        facts.relations.privatePasts[top.author]?.keptUntil = nil
       }
     }
     addModeration(to: &facts, for: event)

@@ -53,7 +53,7 @@ export function accountButtons() {
   const choice = [make("label", {}, keep, " Keep my current followers"), make("p", { class: "hint" }, "Otherwise they become requests, which you answer under People. Those whom you have accepted before stay.")];
   const lockEffect = "Only your followers will see your posts, and new ones need your approval. Your replies to public posts stay public.";
   const lock = withDialog("Make private", lockEffect, choice, () => change("lock", { keep_followers: keep.checked || undefined }));
-  const unlock = withDialog("Make public", "Everybody will see all your posts and their replies, also the earlier ones.", [], () => change("unlock"));
+  const unlock = withDialog("Make public", "Everybody will see all your posts and replies, also the earlier ones. What others replied while you were private stays private.", [], () => change("unlock"));
   const copy = make("a", { href: `v1/users/${pathOf(me())}/export`, download: "account.jsonl" }, "Download your data");
   const endEffect = "Your profile and all your posts will disappear. This cannot be undone.";
   const end = withDialog("Delete account", endEffect, [], () => change("account_deleted"), "danger");

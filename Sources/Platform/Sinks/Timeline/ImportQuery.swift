@@ -71,7 +71,7 @@ extension SocialReader {
   /// An import's own `unlock` has the stamp 0.
   package func isUnlockedByOwner(_ user: UserID) throws(DatabaseError) -> Bool {
     try view { view throws(DatabaseError) in
-      guard let lock = try view.locks(of: [user])[user] else { return false }
+      guard let lock = try view.lockHistories(of: [user]).locks[user] else { return false }
       return !lock.holds && lock.stamp > 0
     }
   }

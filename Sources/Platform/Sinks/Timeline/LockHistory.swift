@@ -7,7 +7,19 @@ import Social
 ///   in the second case.
 /// - `privateDeletion`: a post that was deleted while its account was private.
 /// - `privateTakedown`: the same for a takedown. It has no effect while the post is restored.
-struct LockHistory {
+/// - `privatePeriod`: from a lock to its repetition, or to the arrival of its unlock. See `PrivatePast`.
+package struct LockHistory {
+  static let periodIndex = "CREATE INDEX barrier_private ON barrier(user) WHERE kind = \(barrier: .privatePeriod);"
+
+  /// The row of `inherited` which says that only a rebuild can add the private periods.
+  package static let missingPeriodsMark = 7
+  /// Release 0.6 stored no private periods.
+  static let markMissingPeriods = """
+    CREATE TABLE IF NOT EXISTS inherited(n int PRIMARY KEY);
+    INSERT INTO inherited SELECT \(missingPeriodsMark) WHERE EXISTS (SELECT 1 FROM bond WHERE kind = \(bond: .lock))
+      OR EXISTS (SELECT 1 FROM ended WHERE kind = \(bond: .lock));
+    """
+
   /// Release 0.5 stored no such rows. These threads are private at the upgrade, and stay so.
   static let backfill = """
     INSERT INTO barrier SELECT d.user, \(barrier: .privateDeletion), d.target, 0, 0 FROM bond b CROSS JOIN barrier d
@@ -16,6 +28,7 @@ struct LockHistory {
     WHERE b.kind = \(bond: .lock) AND r.user = b.user AND r.kind = \(target: .post) AND r.verb = 0 ON CONFLICT DO NOTHING;
     """
 
+  private let keepPeriod: any RowWrite
   private let clearStart: any RowWrite
   private let setStart: any RowWrite
   private let keepPrivate: any RowWrite
@@ -28,6 +41,16 @@ struct LockHistory {
 
   /// Prepare these before the statements that change bonds and record deletions.
   init(_ prepare: Prepare) throws(DatabaseError) {
+    keepPeriod = try prepare(
+      WriteSQL(
+        given: "user bytea, stamp bigint, until bigint, unlocks bigint",
+        """
+        INSERT INTO barrier SELECT b.user, \(barrier: .privatePeriod), b.target, coalesce((
+          SELECT s.since FROM barrier s WHERE s.user = g.user AND s.kind = \(barrier: .lockStart) AND s.until = 0
+          AND s.since > g.stamp AND g.unlocks = 1), b.stamp), g.until
+        FROM given g CROSS JOIN bond b
+        WHERE b.user = g.user AND b.kind = \(bond: .lock) AND b.stamp < g.stamp + g.unlocks ON CONFLICT DO NOTHING
+        """))
     clearStart = try prepare(
       WriteSQL(
         sqlite: "DELETE FROM barrier WHERE user = ?1 AND kind = \(barrier: .lockStart) AND NOT \(Self.isLocked("?1"))",
@@ -73,7 +96,9 @@ struct LockHistory {
       keepTakedownPrivate.bind(1, post.author)
       keepTakedownPrivate.bind(2, post)
       try keepTakedownPrivate.run()
+    case .unlock: try endPeriod(change, at: max(change.stamp, change.arrival))
     case .lock:
+      try endPeriod(change, at: change.stamp)
       clearStart.bind(1, change.event.user)
       try clearStart.run()
       guard change.event.isImported || change.event.keepsFollowers else { return }
@@ -83,5 +108,14 @@ struct LockHistory {
       try setStart.run()
     default: break
     }
+  }
+
+  /// Does nothing unless the event replaces or ends a lock.
+  private func endPeriod(_ change: Change, at time: Int64) throws(DatabaseError) {
+    keepPeriod.bind(1, change.event.user)
+    keepPeriod.bind(2, change.stamp)
+    keepPeriod.bind(3, time)
+    keepPeriod.bind(4, Int64(change.event.type == .unlock ? 1 : 0))
+    try keepPeriod.run()
   }
 }

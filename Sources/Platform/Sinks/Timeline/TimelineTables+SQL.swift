@@ -57,7 +57,7 @@ extension TimelineTables {
     "barrier",
     [
       "user": .user, "kind": .kind,
-      "target": .target(userKinds: Set([BarrierKind.account, .block, .lock, .lockStart].map(\.rawValue))),
+      "target": .target(userKinds: Set([BarrierKind.account, .block, .lock, .lockStart, .privatePeriod].map(\.rawValue))),
       "since": .number,
       "until": .number,
     ],

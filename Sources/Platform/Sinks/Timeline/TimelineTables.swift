@@ -23,7 +23,7 @@ package struct TimelineTables: SinkTables {
     case post = 1
     case account, block, hide, lock
     /// See `LockHistory`.
-    case lockStart, privateDeletion, privateTakedown
+    case lockStart, privateDeletion, privateTakedown, privatePeriod
   }
 
   private let insertPost: any RowWrite

@@ -10,6 +10,9 @@ package struct TimelineUpgrade: Sendable {
     TimelineUpgrade(
       tables: ArrivalTables.all, indexes: ArrivalTables.indexes,
       backfill: LockHistory.backfill + "CREATE TABLE IF NOT EXISTS inherited(n int PRIMARY KEY);"),
+    TimelineUpgrade(
+      tables: [], indexes: LockHistory.periodIndex, firstIndex: "barrier_private",
+      backfill: LockHistory.markMissingPeriods),
   ]
 
   /// For results that release 0.5 has written since these steps, in a rolling upgrade or after a downgrade. It has not

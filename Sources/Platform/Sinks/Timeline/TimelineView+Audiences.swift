@@ -5,11 +5,14 @@ import Visibility
 /// The look-ups for private accounts and limits on replies.
 extension RelationRows {
   private static let lockStart = "FROM barrier s WHERE s.user = ?1 AND s.kind = \(barrier: .lockStart)"
+  /// The second column is 1 for a lock, 0 for the last unlock, and 2 for a private period.
   private static let lockQuery = """
     SELECT stamp, 1, (SELECT s.since \(lockStart) AND s.until = 0), (SELECT s.since \(lockStart) AND s.until = 1)
     FROM bond INDEXED BY bond_lock WHERE user = ?1 AND kind = \(bond: .lock)
     UNION ALL SELECT \(Int64.max), 1, NULL, NULL FROM barrier WHERE user = ?1 AND kind = \(barrier: .lock)
-    UNION ALL SELECT stamp, 0, NULL, NULL FROM ended WHERE user = ?1 AND kind = \(bond: .lock)
+    UNION ALL SELECT stamp, 0, NULL, (SELECT s.since \(lockStart) AND s.until = 1)
+    FROM ended WHERE user = ?1 AND kind = \(bond: .lock)
+    UNION ALL SELECT since, 2, until, NULL FROM barrier WHERE user = ?1 AND kind = \(barrier: .privatePeriod)
     """
   private static let stateQuery = """
     SELECT stamp, 1, \(ArrivalTables.ofBond) FROM bond b WHERE user = ?1 AND kind = ?2 AND target = ?3
@@ -21,12 +24,24 @@ extension RelationRows {
     let all = Array(Set(users))
     for user in all { relations.learn(lockOf: user, Relations.State(stamp: .min, holds: false)) }
     return LookUp(Self.lockQuery, all.map { [$0] }, isOwn: true) { place, row in
-      guard self.relations.locks[all[place]]?.holds != true else { return }
-      var lock = Relations.State(stamp: row.integer(0), holds: row.integer(1) == 1)
+      self.add(lockRow: row, of: all[place])
+    }
+  }
+
+  private func add(lockRow row: any ResultRow, of user: UserID) {
+    if row.integer(1) == 2 {
+      let period = PrivatePast.Period(since: row.integer(0), until: row.integer(2))
+      return relations.privatePasts[user, default: PrivatePast()].periods.append(period)
+    }
+    guard relations.locks[user]?.holds != true else { return }
+    var lock = Relations.State(stamp: row.integer(0), holds: row.integer(1) == 1)
+    if lock.holds {
       lock.arrival = row.optionalInteger(2)
       lock.keptUntil = row.optionalInteger(3)
-      self.relations.locks[all[place]] = lock
+    } else if let keptUntil = row.optionalInteger(3) {
+      relations.privatePasts[user, default: PrivatePast()].keptUntil = keptUntil
     }
+    relations.locks[user] = lock
   }
 
   /// The locks and limits of the threads that begin with these posts.
@@ -119,12 +134,12 @@ extension RelationRows {
 extension TimelineView {
   fileprivate static let lockedQuery = "SELECT user FROM bond INDEXED BY bond_lock WHERE kind = \(bond: .lock)"
 
-  /// The locks of these users, also those of deleted accounts.
-  package func locks(of users: [UserID]) throws(DatabaseError) -> [UserID: Relations.State] {
-    if users.isEmpty { return [:] }
+  /// The locks and private pasts of these users, also those of deleted accounts.
+  package func lockHistories(of users: [UserID]) throws(DatabaseError) -> Relations {
+    if users.isEmpty { return Relations() }
     let found = RelationRows()
     try rows.run([found.locks(of: users)])
-    return found.relations.locks
+    return found.relations
   }
 
   /// The threads of these posts, and what makes them private.
@@ -198,6 +213,7 @@ extension SocialReader {
       \(TimelineView.lockedQuery) UNION ALL SELECT user FROM reply_limit
       UNION ALL SELECT user FROM barrier
       WHERE kind IN (\(barrier: .lock), \(barrier: .privateDeletion), \(barrier: .privateTakedown))
+      UNION ALL SELECT user FROM barrier WHERE kind = \(barrier: .privatePeriod)
       """
     return try view { view throws(DatabaseError) in
       var summary = initial

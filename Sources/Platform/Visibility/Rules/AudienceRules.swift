@@ -62,7 +62,10 @@ extension Viewer {
   /// Notes which of these private accounts let the viewer read. `ties` has the bonds and blocks with them.
   public mutating func learnAccess(to owners: some Sequence<UserID>, given ties: Relations) {
     guard let user else { return }
-    hosts.formUnion(owners.filter { ties.isAcceptedFollower(user, of: $0) })
+    for owner in owners {
+      if ties.isAcceptedFollower(user, of: owner) { hosts.insert(owner) }
+      if ties.isAcceptedFollower(user, of: owner, lock: ties.formerLock(of: owner)) { formerHosts.insert(owner) }
+    }
   }
 
   /// Whether the viewer gets an account's posts, shares and followers. `around` has its lock.

@@ -52,6 +52,7 @@ extension WriteFacts {
       // The notifications from before the clock was set back are dated after the mark's id.
       return now - event.id.milliseconds > Self.maxClockSkewMilliseconds ? .unchanged : .stamped(arrival)
     }
+    if case .comment(let parent, _) = event.action { return placement(ofReply: event, below: parent, now: now) }
     guard event.changesAccess else { return placementInRegisters(of: event, now: now) }
     let new = Relations.State(after: event, arrival: now)
     let own = states(overwrittenBy: event)
@@ -71,6 +72,17 @@ extension WriteFacts {
     }
     let earliest = max(undone, dependency + 1)
     return new.stamp < earliest ? .stamped(earliest) : .unchanged
+  }
+
+  /// A reply's stamp decides whether it belongs to a `PrivatePast`, so a slow clock must not date it before the lock.
+  private func placement(ofReply event: Event, below parent: PostID, now: Int64) -> Placement {
+    let owner = relations.threads.top(of: parent).author
+    // The lock of a deleted account has the largest stamp.
+    guard owner != event.user, let lock = relations.locks[owner], lock.stamp != .max else { return .unchanged }
+    let stamp = event.stamp(arrival: now)
+    if lock.holds { return stamp < lock.effectiveTime ? .stamped(lock.effectiveTime) : .unchanged }
+    // The millisecond of an unlock is still private.
+    return stamp == lock.effectiveTime ? .stamped(stamp + 1) : .unchanged
   }
 
   /// The fields of an edit or a profile merge one by one, so an event is superseded only if all of them lose.

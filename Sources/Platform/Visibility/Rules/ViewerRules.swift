@@ -36,7 +36,8 @@ extension Viewer {
     return visible
   }
 
-  /// A reply has the audience of its thread's first post. While that post is unknown, it has none.
+  /// A reply has the audience of its thread's first post. While that post is unknown, it has none. An `unlock` does not
+  /// widen the audience of others' replies.
   private func showToAudience(_ post: PostFacts, given around: Relations) -> VisiblePost? {
     let top = post.about.map(around.threads.top) ?? post.post
     var isTopKnown = post.about == nil || around.hasNoLocks || around.threads.tops.contains(top)
@@ -47,13 +48,17 @@ extension Viewer {
     if isReplyOrDeleted, around.threads.staysPrivate(top) { isPublic = false }
     if flaw("a reply has the audience of its own author") { isPublic = post.isAuthorLocked != true }
     if post.share != nil, flaw("a share publishes a private post") { isPublic = true }
-    let lock = isPublic ? nil : around.locks[top.author]
-    let isInCase = hasCase(about: post.post.author) || appealable.contains(post.post)
-    guard isTopKnown, isPublic || isInCase || readsPrivate(top.author, lock: lock) else { return nil }
-    // A case against a user does not open the posts of others that this user has shared.
-    if !isPublic, let share = post.share, share.user != top.author, !isAdmitted(by: top.author, lock: lock) {
-      return nil
+    var isAdmitted = isPublic
+    if !isPublic {
+      isAdmitted = self.isAdmitted(by: top.author, lock: around.locks[top.author])
+    } else if around.isFromPrivatePast(post) {
+      isPublic = false
+      isAdmitted = post.post.author == user || self.isAdmitted(toPastOf: top.author, given: around)
     }
+    let isInCase = hasCase(about: post.post.author) || hasCase(about: top.author) || appealable.contains(post.post)
+    guard isTopKnown, isAdmitted || isInCase else { return nil }
+    // A case against a user does not open the posts of others that this user has shared.
+    if !isAdmitted, let share = post.share, share.user != top.author { return nil }
     var sharer = post.share?.user
     if flaw("a private account's shares are public") { sharer = nil }
     if let sharer, post.isSharerLocked != false, !reads(sharer, given: around) { return nil }
