@@ -206,6 +206,8 @@ extension PostgresStore {
           try prepare(sink, counts: counts, cluster: cluster, mayBegin: isWhole || acceptsPartialLog)
         } catch { throw .results(error) }
       }
+      guard isWhole, sinks.contains(.timeline) else { return }
+      do throws(DatabaseError) { try rebuildIfPrivatePeriodsAreMissing() } catch { throw .results(.database(error)) }
     }
   }
 }

@@ -6,8 +6,8 @@ import Social
 /// A gateway or a consumer that uses the database.
 public struct PlatformMember: Sendable, Equatable {
   public static let gateway = "gateway"
-  /// Releases up to 0.5 report at most 5.
-  fileprivate static let version: Int64 = 6
+  /// Releases up to 0.5 report at most 5, and release 0.6 reports 6.
+  fileprivate static let version: Int64 = 7
 
   /// `gateway`, or a sink.
   public var part: String
@@ -18,6 +18,7 @@ public struct PlatformMember: Sendable, Equatable {
   public var silentMilliseconds: Int64
   /// Whether it runs release 0.5 or older.
   package var isOld: Bool = false
+  var storesPrivatePeriods = true
 
   public var isSilent: Bool { silentMilliseconds > 5000 }
 }
@@ -58,7 +59,8 @@ extension PostgresStore {
       PlatformMember(
         part: row.text(0), name: row.text(1),
         errors: SinkErrors(count: Int(row.integer(2)), present: row.optionalText(3)),
-        silentMilliseconds: max(0, row.integer(4)), isOld: row.integer(5) < PlatformMember.version)
+        silentMilliseconds: max(0, row.integer(4)), isOld: row.integer(5) < 6,
+        storesPrivatePeriods: row.integer(5) >= 7)
     }
   }
 

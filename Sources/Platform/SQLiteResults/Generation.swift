@@ -75,6 +75,7 @@ struct Generation {
     let connection = try open(folder.file(partition, generation: number), partitions: counts[partition.topic])
     try Migration.run(on: connection, sink, partition, folder)
     try Migration.addTables(connection)
+    try Migration.rebuildIfPrivatePeriodsAreMissing(connection, sink)
     let cursor = try connection.transaction { () throws(DatabaseError) in
       // The former owner may have written since the log's end was asked. A rebuild up to that end would undo its writes.
       if let found = try Cursor.read(connection), max(found.next, found.target) > log.upperBound {

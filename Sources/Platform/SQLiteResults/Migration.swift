@@ -30,6 +30,15 @@ struct Migration {
     }
   }
 
+  /// With a negative version, a claim begins a new generation unless that would lose results.
+  static func rebuildIfPrivatePeriodsAreMissing(_ connection: Connection, _ sink: Sink) throws(DatabaseError) {
+    guard try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'inherited'") == 1,
+      try connection.integer("SELECT count(*) FROM inherited WHERE n = \(LockHistory.missingPeriodsMark)") == 1,
+      try connection.integer("PRAGMA user_version") == sink.version
+    else { return }
+    try connection.execute("PRAGMA user_version = \(-sink.version)")
+  }
+
   /// Runs the script if the file has `table`, but not `marker`.
   private static func add(_ marker: String, beside table: String, _ script: String, _ connection: Connection)
     throws(DatabaseError)

@@ -142,6 +142,25 @@ func onlyAnImportsOwnUnlockOpensTheRepliesOfTheAppsPast(_ store: Store, isImport
   #expect(try world.differences() == [])
 }
 
+@Test(arguments: Store.allCases) func aTimelineWithoutItsPrivatePeriodsIsRebuilt(_ store: Store) throws {
+  let world = try World(store)
+  try world.lockWithFriend()
+  try world.add(friend, .comment(world.add(owner, .post(text: "a")), text: "reply"))
+  try world.add(owner, .unlock)
+  try change(world, "DROP INDEX barrier_private; DELETE FROM barrier WHERE kind = 9")
+  #expect(try world.differences() == [])
+  if let database = world.database {
+    for _ in 0..<2 { try database.rebuildIfPrivatePeriodsAreMissing() }
+    #expect(try database.generations(of: .timeline).map(\.number) == [1, 2])
+  } else {
+    let writer = try #require(world.writers[.timeline])
+    let partition = PartitionName(.userActions, owner.partition(of: MemoryLog.counts[.userActions]))
+    let end = try #require(writer.offsets(of: partition)).next
+    #expect(writer.claim([partition: 0..<end]).isEmpty)
+    #expect(writer.offsets(of: partition)?.next == 0)
+  }
+}
+
 @Test func aSlowClockDatesNoReplyBeforeTheLock() throws {
   let world = try World(.files)
   let reply = world.event(friend, .comment(try world.add(owner, .post(text: "a")), text: "reply"))
