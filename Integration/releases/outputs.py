@@ -149,7 +149,8 @@ class Tour:
         # Grace has a profile, and is recommended only with a recent post.
         events: list[dict[str, object]] = [{**post, "user_id": user} for user in (*range(2, 9), "grace")]
         events += [{"type": "follow", "user_id": user, "target_id": user + 1} for user in (1, 2)]
-        events += [{**post, "type": kind, "user_id": 2, "post_id": self.post_id} for kind in ("comment", "share")]
+        events += [{**post, "type": "comment", "user_id": 2, "post_id": self.post_id}]
+        events += [{"type": "share", "user_id": 2, "post_id": self.post_id}]
         seen = self.request("gateway", "POST /v1/events", post)
         return seen | self.request("gateway", "POST /v1/events", [*events, {"type": "post"}])
 
