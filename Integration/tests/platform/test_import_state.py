@@ -116,7 +116,8 @@ def test_an_unlock_publishes_nothing_that_is_imported_later(start_cluster, tmp_p
     assert rejected(users="id,is_private\n1,t\n2,f\n", posts=posts, shares=shares, comments=comments) == []
     gateway = GatewayClient(cluster.ports.gateway)
     gateway.post({"type": "unlock", "user_id": 1})
-    until(lambda: gateway.ask("GET", "/v1/posts/10")[2].get("comments"), 60, "the thread is public")
+    until(lambda: gateway.ask("GET", "/v1/posts/10")[2].get("post"), 60, "the thread is public")
+    assert gateway.get("/v1/posts/10")["comments"] == [], "another user's reply stays private"
 
     (tmp_path / "posts.csv").write_text(posts.replace("plans", "secret plans"))
     new = rejected(shares="1,13,2021-03-07\n", comments="10,2,new reply,2021-03-07\n")
