@@ -91,8 +91,8 @@ public struct Crowd: Sendable {
   /// Counts the results of a request's events. False if they should be sent again.
   package static func add(_ status: Int, _ json: JSON?, of events: Int, to total: inout Count) -> Bool {
     let all = (json?.array ?? json.map { [$0] } ?? []).compactMap { $0["error"] }
-    // The simulated people do not remember blocks and deletions, and do not ask which handles are free.
-    let expected = ["account_deleted", "blocked", "post_deleted", "handle_taken", "superseded"]
+    // The simulated people do not remember blocks, deletions and follows, and do not ask which handles are free.
+    let expected = ["account_deleted", "blocked", "post_deleted", "handle_taken", "superseded", "too_many_follows"]
     let errors = all.filter { !expected.contains($0["code"]?.string ?? "") }
     let events = events - (all.count - errors.count)
     total.trouble = errors.last.map { $0["message"]?.string ?? $0["code"]?.string ?? "no reason" }
