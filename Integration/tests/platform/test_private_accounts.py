@@ -183,3 +183,19 @@ def test_a_placeholder_brings_no_profile(gateway):
 def test_a_wish_that_would_be_ignored_is_refused(gateway):
     assert offer(gateway, "profile", 25, 400, name="Diary", locked=True)["error"]["field"] == "locked"
     assert offer(gateway, "post", 25, 400, text="soon", scheduled_at="2099-01-01")["error"]["field"] == "scheduled_at"
+
+
+def test_an_unlock_does_not_publish_the_replies_of_others(gateway):
+    owner, friend, stranger = 91, 92, 93
+    send(gateway, "follow", friend, target_id=owner)
+    offer(gateway, "lock", owner, keep_followers=True)
+    assert offer(gateway, "lock", owner, 409, keep_followers=True)["error"]["code"] == "already_locked"
+    diary = send(gateway, "post", owner, text="diary")
+    reply = send(gateway, "comment", friend, post_id=diary, text="between us", id=new_id(time.time() - 60))
+    send(gateway, "unlock", owner)
+    streams = {user: Stream(gateway, f"/v1/stream?as={user}") for user in (owner, stranger)}
+    send(gateway, "edit", friend, post_id=reply, text="still between us")
+    send(gateway, "comment", friend, post_id=diary, text="for all")
+    for user, texts in ((owner, ["still between us", "for all"]), (stranger, ["for all"])):
+        assert texts_until(streams[user], "for all") == texts
+        assert [one["text"] for one in gateway.get(f"/v1/posts/{diary}?as={user}")["comments"]] == texts[::-1]

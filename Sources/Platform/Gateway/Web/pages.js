@@ -90,7 +90,9 @@ export function post([id], parameters) {
       const all = [...answer.above, answer.post];
       controls.update(all[0]);
       const keeper = String(all[0].user_id);
-      audience.replaceChildren(...(shown.private ? [icon("lock"), ` Followers of ${nameOf(keeper)} only`] : [icon("globe"), " Public"]));
+      // A new reply has the audience of the thread, also below a reply that has stayed private after an unlock.
+      const isPrivate = all[0].placeholder ? shown.private : all[0].private;
+      audience.replaceChildren(...(isPrivate ? [icon("lock"), ` Followers of ${nameOf(keeper)} only`] : [icon("globe"), " Public"]));
       showPosts(thread, all.map((one) => ({ ...one, keeper })));
       return answer.replies.map((one) => ({ ...one, keeper }));
     },
