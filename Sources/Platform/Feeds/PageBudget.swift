@@ -28,7 +28,9 @@ extension Moderated: PageItem {
 }
 
 extension Case: PageItem {
-  var contentBytes: Int { reports.prefix(Self.listedReports).reduce(subject.contentBytes) { $0 + $1.reason.utf8.count } }
+  var contentBytes: Int {
+    reports.prefix(Self.listedReports).reduce(subject.contentBytes) { $0 + $1.reason.utf8.count }
+  }
 }
 
 extension PastDecision: PageItem {

@@ -57,7 +57,8 @@ extension TimelineTables {
     "barrier",
     [
       "user": .user, "kind": .kind,
-      "target": .target(userKinds: Set([BarrierKind.account, .block, .lock, .lockStart, .privatePeriod].map(\.rawValue))),
+      "target": .target(
+        userKinds: Set([BarrierKind.account, .block, .lock, .lockStart, .privatePeriod].map(\.rawValue))),
       "since": .number,
       "until": .number,
     ],
