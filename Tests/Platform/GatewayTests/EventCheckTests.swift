@@ -31,8 +31,8 @@ private func id(_ offset: Int64) -> String { EventID(milliseconds: now + offset,
     ("post_id", #""12""#), ("gateway_stamp", "1"), ("Text", #""a""#),
   ])
   func aFieldThatItsTypeLacksIsRefused(_ name: String, _ value: String) throws {
-    let refusal = try #require(refusal(#"{"type":"post","user_id":7,"text":"hi","\#(name)":\#(value)}"#))
-    #expect(refusal.status == 400 && refusal.field == name && refusal.message.contains("“meta”"))
+    let found = try #require(refusal(#"{"type":"post","user_id":7,"text":"hi","\#(name)":\#(value)}"#))
+    #expect(found.status == 400 && found.field == name && found.message.contains("“meta”"))
   }
 
   @Test(arguments: [
