@@ -54,10 +54,11 @@ def test_a_late_handle_is_reported_as_superseded(gateway):
 
 
 def test_a_late_action_is_refused_unless_it_is_a_retry(gateway):
-    common = {"user_id": 10, "target_id": 11, "post_id": send(gateway, "post", 10, text="a")}
-    pairs = [({"type": kind}, {"type": f"un{kind}"}) for kind in ("like", "share", "follow")]
-    pairs += [({"type": f"un{kind}"}, {"type": kind}) for kind in ("mute", "block")]
-    pairs += [({"type": "edit", "text": "b"}, {"type": "edit", "text": "c"})]
+    common, about, target = {"user_id": 10}, {"post_id": send(gateway, "post", 10, text="a")}, {"target_id": 11}
+    pairs = [(about | {"type": kind}, about | {"type": f"un{kind}"}) for kind in ("like", "share")]
+    pairs += [(target | {"type": "follow"}, target | {"type": "unfollow"})]
+    pairs += [(target | {"type": f"un{kind}"}, target | {"type": kind}) for kind in ("mute", "block")]
+    pairs += [(about | {"type": "edit", "text": "b"}, about | {"type": "edit", "text": "c"})]
     pairs += [({"type": "profile", "bio": "b"}, {"type": "profile", "bio": "c"})]
     first, late = ([common | old | {"id": new_id(time.time() - age)} for old, _ in pairs] for age in (500, 400))
     gateway.post(*first)

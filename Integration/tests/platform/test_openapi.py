@@ -72,7 +72,8 @@ def test_a_generated_client_writes_every_event_and_reads(gateway, tmp_path, monk
         name = reference.rpartition("/")[2]
         required = schemas[name]["allOf"][1]["required"]
         event = {field: values.get(field, "words") for field in [*required, choices.get(kind, "type")]}
-        event |= {"type": kind, "user_id": 7}
+        is_system_event = schemas[name]["allOf"][0]["$ref"].endswith("/EventBase")
+        event |= {"type": kind} if is_system_event else {"type": kind, "user_id": 7}
         answer = send_events.sync_detailed(client=client, body=getattr(models, name).from_dict(event))
         assert answer.status_code in (200, 403), f"{event} is not valid: {answer.content}"
         for field in required:
