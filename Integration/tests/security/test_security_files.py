@@ -116,7 +116,7 @@ def node(scratch):
     old = ("-v1", "PBE-MD5-DES", "-provider", "legacy", "-provider", "default")
     openssl("pkcs8", "-topk8", *old, "-in", scratch / "ada.key", *hidden, "-out", scratch / "des.key")
     parts = "".join((scratch / name).read_text() for name in ("des.key", "ada.pem", "middle.pem"))
-    (scratch / "windows.pem").write_text(parts, encoding="utf-16", newline="\r\n")
+    (scratch / "windows.pem").write_text(parts, encoding="utf-8-sig", newline="\r\n")
     (scratch / "secret").write_text(f"{SECRET}\n", encoding="utf-8-sig", newline="\r\n")
     listeners = ",".join(f"{name}://127.0.0.1:{number}" for name, number in node.ports.items())
     text = SERVER.format(
@@ -176,9 +176,14 @@ def test_the_setting_after_a_comment_counts(node):
     ok(PROGRAM, "topics", "list", *node.file("LOGIN", "ssl.keystore.location=", *login("ada", SECRET)))
 
 
-@pytest.mark.parametrize("encoding", ["utf-8-sig", "utf-16", "latin-1"])
-def test_a_password_is_the_same_in_every_encoding(node, encoding):
-    ok(PROGRAM, "topics", "list", *node.file("LOGIN", *login("eve", "pässword"), encoding=encoding))
+def test_a_byte_order_mark_is_harmless(node):
+    ok(PROGRAM, "topics", "list", *node.file("LOGIN", *login("eve", "pässword"), encoding="utf-8-sig"))
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "latin-1"])
+def test_another_encoding_is_refused_with_the_cause(node, encoding):
+    ended = run(PROGRAM, "topics", "list", *node.file("LOGIN", *login("eve", "pässword"), encoding=encoding))
+    assert ended.code != 0 and "client.properties cannot be read: it is not UTF-8" in ended.error
 
 
 def test_the_broker_accepts_a_password_as_java_reads_it_from_utf8(node):

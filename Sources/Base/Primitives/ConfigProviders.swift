@@ -104,7 +104,7 @@ struct ConfigProviders {
     let setting = "\(Self.key).\(provider).param.allowed.paths"
     let allowed = list(setting)
     guard !allowed.isEmpty else { return }
-    guard let real = sources.realPath(path) else { throw Unresolved("\(path) cannot be read") }
+    guard let real = sources.realPath(path) else { throw Unresolved("\(path) cannot be read as UTF-8 text") }
     let folders = allowed.compactMap(sources.realPath).map { $0.split(separator: "/") }
     guard folders.contains(where: { real.split(separator: "/").starts(with: $0) }) else {
       throw Unresolved("\(setting) does not allow \(path)")

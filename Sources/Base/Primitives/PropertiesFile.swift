@@ -135,7 +135,7 @@ public struct PropertiesFile: Sendable {
         lines.replaceSubrange(range, with: new)
         new = []
       } else if !lines[range].joined().utf8.allSatisfy({ $0 < 0x80 }) {
-        // The file may have had another encoding than the one that it gets now.
+        // Java reads the file as ISO-8859-1, so only escapes mean the same to it.
         lines.replaceSubrange(range, with: [line(entry.key, entry.value)])
       }
     }

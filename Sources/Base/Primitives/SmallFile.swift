@@ -4,8 +4,15 @@ import Libc
 public enum SmallFile {
   private static let largest = 16 << 20
 
-  /// Nil if the file cannot be read, or is too large. See `String(savedText:)` for its encoding.
-  public static func text(of path: String) -> String? { bytes(of: path).map(String.init(savedText:)) }
+  /// Nil if the file cannot be read, is too large, or is not UTF-8. `errorText()` then has the reason.
+  public static func text(of path: String) -> String? {
+    guard let bytes = bytes(of: path) else { return nil }
+    guard let text = try? String(savedText: bytes) else {
+      errno = EILSEQ
+      return nil
+    }
+    return text
+  }
 
   /// Nil if the file cannot be read, or is too large.
   public static func bytes(of path: String) -> [UInt8]? {
@@ -20,6 +27,7 @@ public enum SmallFile {
       if count == 0 { return bytes }
       bytes += chunk[..<count]
     }
+    errno = EFBIG
     return nil
   }
 }

@@ -1,17 +1,26 @@
+import Libc
+
+/// The error for a file in another encoding than UTF-8.
+public struct NotUTF8: Error, CustomStringConvertible {
+  public var description: String { errorText(EILSEQ) }
+}
+
+extension Array<UInt8> {
+  /// Without the byte order mark with which some editors begin a UTF-8 file.
+  public var withoutByteOrderMark: [UInt8] { starts(with: [0xef, 0xbb, 0xbf]) ? Array(dropFirst(3)) : self }
+
+  /// The bytes of a file with a key, which need not be text. In UTF-16, they would silently be another key.
+  public func savedKey() throws(NotUTF8) -> [UInt8] {
+    if starts(with: [0xff, 0xfe]) || starts(with: [0xfe, 0xff]) { throw NotUTF8() }
+    return withoutByteOrderMark
+  }
+}
+
 extension String {
-  /// The text of a file as editors save it, without byte order marks.
-  ///
-  /// Unless the file is in a `WideEncoding`, a line is UTF-8 if it is valid as such, and else ISO-8859-1, in which Java
-  /// reads properties.
-  public init(savedText bytes: [UInt8]) {
-    var undecoded = bytes
-    let utf8 = WideEncoding(of: bytes)?.takeText(from: &undecoded).utf8 ?? bytes
-    // Files that were joined have marks in the middle.
-    self = utf8.split(separator: 0x0a, omittingEmptySubsequences: false).map { whole in
-      var line = whole
-      while line.starts(with: [0xef, 0xbb, 0xbf]) { line = line.dropFirst(3) }
-      return String(validating: line, as: UTF8.self) ?? String(latin1: line)
-    }.joined(separator: "\n")
+  /// The text of a UTF-8 file, without byte order marks. Files that were joined have them in the middle.
+  public init(savedText bytes: [UInt8]) throws(NotUTF8) {
+    guard let text = String(validating: bytes, as: UTF8.self), !bytes.contains(0) else { throw NotUTF8() }
+    self = String(text.unicodeScalars.filter { $0 != "\u{feff}" })
   }
 
   /// The text that Java reads from these bytes of a properties file: one character for each byte.

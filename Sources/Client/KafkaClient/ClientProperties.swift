@@ -9,7 +9,9 @@ struct ClientProperties {
   init(_ values: [String: String]) { self.values = values }
 
   init(file name: String) throws(ClientError) {
-    guard let text = SmallFile.text(of: name) else { throw ClientError(code: -186, "\(name) cannot be read") }
+    guard let text = SmallFile.text(of: name) else {
+      throw ClientError(code: -186, "\(name) cannot be read: \(errorText())")
+    }
     file = (name, PropertiesFile(text, name: name))
   }
 

@@ -18,7 +18,9 @@
 #endif
 
 /// The system's words for an error number, by default for the last one.
-package func errorText(_ code: Int32 = errno) -> String { String(cString: strerror(code)) }
+package func errorText(_ code: Int32 = errno) -> String {
+  code == EILSEQ ? "it is not UTF-8 text. Save it as UTF-8, or convert it with iconv" : String(cString: strerror(code))
+}
 
 /// Nil if the variable is not set.
 package func environmentVariable(_ name: String) -> String? { getenv(name).map { String(cString: $0) } }

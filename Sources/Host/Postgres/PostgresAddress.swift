@@ -98,7 +98,9 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
   }
 
   private init(firstLineOf bytes: [UInt8]) throws(DatabaseError) {
-    try self.init(String(String(savedText: bytes).prefix { !$0.isNewline }))
+    let text: String
+    do { text = try String(savedText: bytes) } catch { throw .refused("the file with the database's address: \(error)") }
+    try self.init(String(text.prefix { !$0.isNewline }))
   }
 
   private static func parse(_ text: String) -> [String: String]? {

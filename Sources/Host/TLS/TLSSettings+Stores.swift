@@ -14,7 +14,7 @@ extension TLSSettings {
       let origin = "ssl.keystore.location=\(keyStore.path)"
       let found = try Self.naming(origin) { () throws(TLSError) in
         try keyStore.asPKCS12("ssl.keystore", keyPassword: keyPassword)?.identity(keyPassword: keyPassword)
-          ?? Identity(certificate: keyStore.text, privateKey: keyStore.text)
+          ?? Identity(certificate: keyStore.text(), privateKey: keyStore.text())
       }
       if certificateChain.isEmpty { (opened.certificateChain, chainOrigin) = (found.certificate, origin) }
       if privateKey.isEmpty { (opened.privateKey, keyOrigin) = (found.privateKey, origin) }
@@ -29,7 +29,7 @@ extension TLSSettings {
     if let trustStore {
       trustOrigin = "ssl.truststore.location=\(trustStore.path)"
       opened.trustedCertificates = try Self.naming(trustOrigin) { () throws(TLSError) in
-        try trustStore.asPKCS12("ssl.truststore")?.trustedCertificates() ?? trustStore.text
+        try trustStore.asPKCS12("ssl.truststore")?.trustedCertificates() ?? trustStore.text()
       }
     }
     if let text = opened.trustedCertificates {
@@ -46,7 +46,9 @@ extension TLSSettings {
 }
 
 extension TLSSettings.Store {
-  fileprivate var text: String { String(savedText: bytes) }
+  fileprivate func text() throws(TLSError) -> String {
+    do { return try String(savedText: bytes) } catch { throw TLSError("it is no PKCS#12 store, and \(error)") }
+  }
 
   /// Nil if the file is text. Its content decides, not `ssl.keystore.type`: Java also opens PKCS#12 with the type JKS.
   fileprivate func asPKCS12(_ setting: String, keyPassword: String = "") throws(TLSError) -> PKCS12Store? {

@@ -48,7 +48,7 @@ package enum LocalFiles {
     guard let file = try? disk.openToRead(path), let size = try? file.size() else { return nil }
     var bytes = [UInt8](repeating: 0, count: min(size, limit))
     let count = bytes.withUnsafeMutableBytes { try? file.read(at: max(0, size - limit), into: $0) }
-    return String(savedText: Array(bytes.prefix(count ?? 0)))
+    return String(decoding: Array(bytes.prefix(count ?? 0)).withoutByteOrderMark, as: UTF8.self)
   }
 
   /// Replaces a file. Readers see either the old or the new text, never a part of it.

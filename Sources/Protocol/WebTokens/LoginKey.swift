@@ -58,8 +58,8 @@ public struct LoginKey: Sendable {
 
   /// The content of a file with a shared secret, without what an editor adds: a byte order mark and the line's end.
   public static func secret(in saved: [UInt8]) throws(Mistake) -> LoginKey {
-    let hasMark = [[0xef, 0xbb, 0xbf], [0xff, 0xfe], [0xfe, 0xff]].contains { saved.starts(with: $0) }
-    var secret = hasMark ? Array(String(savedText: saved).utf8) : saved
+    var secret: [UInt8]
+    do { secret = try saved.savedKey() } catch { throw Mistake(reason: error.description) }
     while secret.last == 0x0a || secret.last == 0x0d { secret.removeLast() }
     let text = String(decoding: secret, as: UTF8.self)
     if text.contains("-----BEGIN ") || text.contains("\"kty\"") {
@@ -75,7 +75,8 @@ public struct LoginKey: Sendable {
 
   /// The keys in a file with PEM blocks, also inside JSON as with Firebase, a JSON Web Key, or a set of them (JWKS, RFC 7517).
   public static func keys(in saved: [UInt8]) throws(Mistake) -> [LoginKey] {
-    let text = String(savedText: saved)
+    let text: String
+    do { text = try String(savedText: saved) } catch { throw Mistake(reason: error.description) }
     if text.contains("PRIVATE KEY-----") {
       throw Mistake(reason: "it has a private key. Only the public one is needed: openssl pkey -in FILE -pubout")
     }

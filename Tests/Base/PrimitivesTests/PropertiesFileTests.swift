@@ -57,12 +57,12 @@ private func table(of text: String) -> [[UInt8]: [UInt8]] {
   #expect(PropertiesFile.text("b=1", setting: "a", to: "2") == "a=2\nb=1\n")
 }
 
-@Test(arguments: [String.Encoding.utf8, .utf16LittleEndian, .utf16BigEndian], ["", "\u{feff}"])
-func everyEncodingGivesTheSameText(encoding: String.Encoding, mark: String) throws {
-  let text = "a=pässword 😀\r\nb=2\r\n"
-  #expect(String(savedText: Array(try #require((mark + text).data(using: encoding)))) == text)
+@Test func byteOrderMarksAreNoPartOfAText() throws {
+  #expect(try String(savedText: Array("\u{feff}a=pässword 😀\r\n\u{feff}b=2".utf8)) == "a=pässword 😀\r\nb=2")
 }
 
-@Test func aLineThatIsNotUTF8IsReadAsJavaReadsIt() {
-  #expect(String(savedText: Array("a=".utf8) + [0xe4, 0x0a] + Array("\u{feff}b=ä".utf8)) == "a=ä\nb=ä")
+@Test(arguments: [String.Encoding.utf16, .utf16LittleEndian, .utf16BigEndian, .isoLatin1])
+func anotherEncodingIsRefused(encoding: String.Encoding) throws {
+  let bytes = Array(try #require("a=pässword\r\n".data(using: encoding)))
+  #expect(throws: NotUTF8.self) { try String(savedText: bytes) }
 }

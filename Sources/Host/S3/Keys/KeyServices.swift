@@ -71,7 +71,7 @@ struct ContainerEndpoint: Hashable {
 /// Reads a token. Kubernetes replaces its file before it ends.
 private func readToken(in file: String) throws(ObjectFailure) -> String {
   guard let text = SmallFile.text(of: file) else {
-    throw ObjectFailure(refusal: "the file with the token for the bucket's keys cannot be read")
+    throw ObjectFailure(refusal: "the file with the token for the bucket's keys cannot be read as UTF-8 text")
   }
   return KeyProfile.trimmed(text[...])
 }

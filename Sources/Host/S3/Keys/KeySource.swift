@@ -29,7 +29,7 @@ enum KeySource: Hashable {
     guard let file else { return try configured(by: variables, read: read) }
     guard let text = read(file) else {
       // The setting may be a key itself, by mistake.
-      throw ObjectFailure(refusal: "the file in \(Setting.streamsocialRemoteKeysLocation) cannot be read")
+      throw ObjectFailure(refusal: "the file in \(Setting.streamsocialRemoteKeysLocation) cannot be read as UTF-8 text")
     }
     if text.first(where: { !$0.isWhitespace }) == "{" { return .fixed(try AccessKeys(json: text, from: file)) }
     let profile = KeyProfile(file: text, profile: nil)
@@ -53,7 +53,7 @@ enum KeySource: Hashable {
     for name in files {
       guard let file = variables[name] else { continue }
       guard let text = read(file) else {
-        throw ObjectFailure(refusal: "the file in AWS_\(name.uppercased()) cannot be read")
+        throw ObjectFailure(refusal: "the file in AWS_\(name.uppercased()) cannot be read as UTF-8 text")
       }
       let profile = KeyProfile(file: text, profile: variables["profile"] ?? "default")
       if let source = try stated(in: profile, variables) { return source }

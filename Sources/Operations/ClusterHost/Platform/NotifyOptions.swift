@@ -25,7 +25,7 @@ public enum NotifyOptions {
 
   /// The secrets in a file, in the form of Standard Webhooks. Nil if it has none, or anything else.
   private static func secrets(in bytes: [UInt8]) -> [[UInt8]]? {
-    let lines = String(savedText: bytes).split(whereSeparator: \.isWhitespace)
+    guard let lines = try? String(savedText: bytes).split(whereSeparator: \.isWhitespace) else { return nil }
     let secrets = lines.compactMap { Base64.bytes(String($0.dropFirst($0.hasPrefix(prefix) ? prefix.count : 0))) }
     let isValid = !lines.isEmpty && secrets.count == lines.count && secrets.allSatisfy { $0.count >= 24 }
     return isValid ? secrets : nil
@@ -41,7 +41,7 @@ public enum NotifyOptions {
     guard secrets(in: SmallFile.bytes(of: arguments[secret]) ?? []) == nil else { return }
     let problem =
       arguments.has(secret)
-      ? "--notify-secret: \(arguments[secret]) must be readable, and \(rule)"
+      ? "--notify-secret: \(arguments[secret]) must be readable UTF-8 text, and \(rule)"
       : "--notify-url needs --notify-secret FILE"
     throw UsageError(
       "\(problem). This makes such a file:\n  echo \"\(prefix)$(openssl rand -base64 32)\" > notify.secret",

@@ -5,8 +5,8 @@ import Secrets
 /// A file with a token or a key, which an option names.
 package enum SecretFile {
   /// The first line without its line feed.
-  package static func firstLine(of bytes: [UInt8]) -> [UInt8] {
-    Array(String(savedText: bytes).utf8.prefix { $0 != 10 && $0 != 13 })
+  package static func firstLine(of bytes: [UInt8]) throws(NotUTF8) -> [UInt8] {
+    Array(try String(savedText: bytes).utf8.prefix { $0 != 10 && $0 != 13 })
   }
 
   /// Reads the file, and follows it. `open` makes the secret of the bytes, or says what is wrong.

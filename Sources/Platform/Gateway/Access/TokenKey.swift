@@ -30,10 +30,10 @@ public enum TokenKey {
     var bytes = [UInt8](repeating: 0, count: 4096)
     let count = Libc.read(descriptor, &bytes, bytes.count)
     guard count >= 0 else { throw trouble(path) }
-    // A key may be any bytes. It is decoded only if an editor has saved it with a byte order mark.
-    let saved = Array(bytes[..<count])
-    let hasMark = [[0xef, 0xbb, 0xbf], [0xff, 0xfe], [0xfe, 0xff]].contains { saved.starts(with: $0) }
-    let key = (hasMark ? Array(String(savedText: saved).utf8) : saved).filter { $0 > 0x20 }
+    let key: [UInt8]
+    do { key = try Array(bytes[..<count]).savedKey().filter { $0 > 0x20 } } catch {
+      throw .file(path, reason: error.description)
+    }
     guard key.count >= 32 else { throw .tooShort(path) }
     return key
   }

@@ -62,7 +62,7 @@ enum Alerting {
       throw UsageError("--\(option.spec.name): there is no file \(path)\(hint)", path: arguments.path)
     }
     let secret = try SecretFile.follow(option, arguments, service: "dashboard") { bytes in
-      let line = SecretFile.firstLine(of: bytes)
+      let line = try SecretFile.firstLine(of: bytes)
       guard !line.isEmpty else { throw SecretError("\(path) is empty") }
       try check(line)
       return line

@@ -123,16 +123,16 @@ enum Users {
 
   private static func readPassword(_ arguments: Arguments) async throws -> String {
     let input = try InputSource()
-    var lines = SavedLines()
     var bytes: [UInt8] = []
-    var count = 0
-    while !bytes.contains(UInt8(ascii: "\n")), count < 64 << 10 {
+    while !bytes.contains(UInt8(ascii: "\n")), bytes.count < 64 << 10 {
       let chunk = try await input.chunk()
-      bytes += try lines.add(chunk)
       if chunk.isEmpty { break }
-      count += chunk.count
+      bytes += chunk
     }
-    let password = String(String(savedText: bytes).unicodeScalars.prefix { $0 != "\n" && $0 != "\r" })
+    let password: String
+    do { password = try String(savedText: Array(bytes.prefix { $0 != 0x0a && $0 != 0x0d })) } catch {
+      throw UsageError("standard input: \(error)", path: arguments.path)
+    }
     guard !password.isEmpty else {
       throw UsageError("standard input has no password: its first line is empty", path: arguments.path)
     }
