@@ -59,7 +59,8 @@ def measure_import(count: int, port: int | None, report: Report) -> float:
             file.writelines(json.dumps(row) + "\n" for row in history(count))
         others = Meter(cluster.family.process_ids())
         before, begin = others.processor_seconds(), time.monotonic()
-        words = [str(cluster.program), "import", str(path), "-o", "json", "--data-dir", str(cluster.directory)]
+        words = [str(cluster.program), "import", str(path), "--all-public", "-o", "json"]
+        words += ["--data-dir", str(cluster.directory)]
         process = subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True)
         assert process.stdout is not None and process.stderr is not None
         lines = [(time.monotonic(), line) for line in process.stderr]

@@ -49,7 +49,7 @@ def plant(machine):
     ]
     file = machine.directory.with_name("past.jsonl")
     file.write_text("".join(json.dumps(row) + "\n" for row in past))
-    machine.ok("import", file, "-b", machine.brokers)
+    machine.ok("import", file, "--all-public", "-b", machine.brokers)
     living = send("post", 21, text="livingpost #stays")
     deleted = send("post", 22, text="I live in quincelane #olivetag", place="ownfield")
     edited = send("post", 23, text="firsttext @21", attachments=["firstpicture"])
@@ -161,7 +161,7 @@ def test_deleted_words_leave_every_file_and_all_answers_stay(start_cluster):
 
     # The import leaves a deleted account out. A replay brings a text back, which the second erasure must remove
     # together with the first edition.
-    report = json.loads(machine.ok("import", cluster.directory.with_name("past.jsonl"), "-o", "json"))
+    report = json.loads(machine.ok("import", cluster.directory.with_name("past.jsonl"), "--all-public", "-o", "json"))
     assert (report["stored"], report["already_deleted"]) == (1, 2)
     assert_erased(cluster.directory)
     assert pending(cluster)["oldest_deletion"] is None
@@ -362,7 +362,7 @@ def test_an_import_is_not_repeated_while_nobody_knows_what_was_deleted(start_clu
     cluster = start_cluster(brokers=1)
     past = tmp_path / "past.jsonl"
     past.write_text('{"type": "post", "id": 1, "user_id": "u1", "text": "old", "created_at": 1600000000}\n')
-    words = ["import", past, "--no-wait", "--data-dir", cluster.directory]
+    words = ["import", past, "--all-public", "--no-wait", "--data-dir", cluster.directory]
     # No platform has run here, so nothing was deleted.
     for _ in range(2):
         cluster.command(*words)

@@ -24,6 +24,7 @@ def run_import(directory, *flags, age=0, **tables):
     for file, text in zip(files, tables.values(), strict=True):
         file.write_text(text)
         os.utime(file, (time.time() - age,) * 2)
+    flags = (*flags, "--all-public", "--allow-deletions")
     return commands.run(PROGRAM, "import", *files, *flags, "--data-dir", directory, "-o", "json", limit=300)
 
 

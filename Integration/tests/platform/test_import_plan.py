@@ -51,17 +51,31 @@ def test_a_final_line_break_is_needed_only_if_a_cut_id_could_admit_a_reader(tmp_
     [
         ("blocks.csv", "user_id,target_id\n1,2\n1,3\n", "row counts (block: 2)"),
         ("past.csv", "type,user_id,target_id\nfollow,1,2\nmute,1,3\n", "row counts (follow: 1, mute: 1)"),
-        ("users.csv", "id,banned\n1,f\n", "No file says who is private"),
-        ("columns.txt", "file,column,meaning,public\n,words,text,\n", "--columns has no line for “category_id”"),
     ],
-    ids=["blocks", "mixed", "users", "columns"],
+    ids=["blocks", "mixed"],
 )
 def test_a_first_import_warns_of_losses_that_it_cannot_detect(tmp_path, name, text, warning):
     (tmp_path / "posts.csv").write_text("id,user_id,words,created_at,category_id\n1,1,hello,2021-03-05,9\n")
     (tmp_path / name).write_text(text)
-    options = ["--columns", name] if name == "columns.txt" else [name, "--column", "words=text"]
-    words = [PROGRAM, "import", "posts.csv", *options, "--dry-run", "--data-dir", tmp_path]
+    options = ["--column", "words=text", "--all-public", "--dry-run", "--data-dir", tmp_path]
+    words = [PROGRAM, "import", "posts.csv", name, *options]
     assert warning in subprocess.run(words, cwd=tmp_path, capture_output=True, text=True, timeout=60, check=True).stderr
+
+
+@pytest.mark.parametrize("encoding", ["utf-16", "windows-1252"])
+def test_another_encoding_is_read_only_if_it_is_named(tmp_path, encoding):
+    # A character lies across two of the pieces in which the file is read.
+    rows = "".join(f"{number},1,café €{'x' * 999},2021-03-05\r\n" for number in range(1, 301))
+    (tmp_path / "posts.csv").write_bytes(f"id,user_id,text,created_at\r\n{rows}".encode(encoding))
+
+    def dry_run(*options):
+        words = ["import", tmp_path / "posts.csv", "--all-public", "--dry-run", "--data-dir", tmp_path, "-o", "json"]
+        return subprocess.run([PROGRAM, *words, *options], capture_output=True, text=True, timeout=60, check=False)
+
+    assert "is not UTF-8" in dry_run().stderr
+    report = json.loads(dry_run("--encoding", encoding).stdout)
+    assert report["types"] == {"post": 300} and report["samples"][0]["text"].startswith("café €")
+    assert "is not in the encoding" in dry_run("--encoding", "ascii").stderr
 
 
 @pytest.mark.embedded_only
@@ -99,7 +113,8 @@ def test_a_later_export_that_has_lost_what_hides_posts_is_refused(start_cluster,
     unrelated.parent.mkdir()
     unrelated.write_text(strangers)
     words = ["import", unrelated, "--no-wait", "--data-dir", cluster.directory]
-    assert "New accounts that will be public: 1" in cluster.command(*words).stderr
+    assert "New accounts that everybody could read: 1" in cluster.command(*words, expected=[1]).stderr
+    cluster.command(*words, "--all-public")
 
     # No platform runs, so only the log still knows of these imports.
     for file in (cluster.directory / "platform").glob("import.db*"):

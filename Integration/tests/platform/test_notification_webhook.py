@@ -211,7 +211,7 @@ def test_the_past_an_import_a_rebuild_and_an_erasure_send_nothing(start_cluster,
 
     rows = [bond("follow", "old", "ada"), post("old", "Hello @ada", id="1", created_at="2023-05-04T07:30:00Z")]
     (tmp_path / "past.jsonl").write_text("".join(json.dumps(row) + "\n" for row in rows))
-    app.run("import", tmp_path / "past.jsonl")
+    app.run("import", tmp_path / "past.jsonl", "--all-public")
     app.gateway.post(reaction("delete", "ada", app.publish("ada", "A mistake")))
     app.run("erase", "--now", limit=300)
     for consumer in ("notifications", "timeline"):

@@ -79,7 +79,7 @@ def app(scratch):
 def known_imports(app, scratch):
     """For tests that send imported posts themselves. A first import that finds such posts leaves out unknown users."""
     (scratch / "first.csv").write_text("id,user_id,text,created_at\nfirst-1,founder,first,2021-03-05\n")
-    assert app.command("import", scratch / "first.csv", "--type", "post").returncode == 0
+    assert app.command("import", scratch / "first.csv", "--type", "post", "--all-public").returncode == 0
 
 
 @pytest.mark.parametrize(
@@ -317,7 +317,8 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
     (scratch / "likes.jsonl").write_text(
         "".join(json.dumps({"user_id": f"fan{number}", "post_id": 17}) + "\n" for number in range(9))
     )
-    words = [app.build.programs / "streamsocial", "import", "-", "--type", "post", "--data-dir", app.build.directory]
+    words = [app.build.programs / "streamsocial", "import", "-", "--type", "post", "--all-public"]
+    words += ["--data-dir", app.build.directory]
     # Nobody reads the messages about the wrong lines, so the command stops there until it is killed.
     stopping = ["ID;Author;Content;Created at", *rows[:15_000], *["x;old1;broken;never"] * 10_000]
     with subprocess.Popen(words, stdin=subprocess.PIPE, stderr=subprocess.PIPE) as first:
@@ -327,7 +328,7 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
         first.kill()
     (scratch / "comments.csv").touch()
     files = [scratch / name for name in ("likes.jsonl", "comments.csv", "posts.csv")]
-    ended = app.command("import", *files, "-o", "json")
+    ended = app.command("import", *files, "--all-public", "-o", "json")
     assert "comments.csv: it is empty" in ended.stderr.decode()
     assert app.read("posts", count + 1, status=404)
     report = json.loads(ended.stdout)

@@ -45,7 +45,7 @@ def test_an_import_does_not_merge_real_users_with_simulated_ones(start_cluster, 
     cluster.command(*(["traffic", *where] if has_platform else demo), "--duration", 1, "--rate", 100, expected=(0, 12))
     users = tmp_path / "users.csv"
     users.write_text("id,name\n1,The Bakery\n")
-    words = ["import", users, "--no-wait", *where, "-o", "json"]
+    words = ["import", users, "--all-public", "--no-wait", *where, "-o", "json"]
     refusal = cluster.command(*words, expected=(1,))
     assert json.loads(refusal.stdout)["stored"] == 0 and "simulated users" in refusal.stderr
     assert json.loads(cluster.command(*words, "--allow-simulated-users").stdout)["stored"] == 1

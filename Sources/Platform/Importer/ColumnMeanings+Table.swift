@@ -1,14 +1,27 @@
 import Primitives
 import Social
 
-/// The import's column mapping (`--columns`) as CSV. A spreadsheet may save it with another delimiter or encoding.
+/// The import's column mapping (`--columns`) as CSV. A spreadsheet may save it with another delimiter.
 extension ColumnMeanings {
   private static let header = ["file", "column", "meaning", "public", "type", "remark"]
   private static let mostBytes = 16 << 20
 
+  /// A spreadsheet runs a cell that begins with one of these as a formula, unless an apostrophe comes first.
+  private static let formulaSigns = Array("=+-@\t\r".utf8)
+
+  private static func needsTextMark(_ text: String) -> Bool {
+    text.utf8.first { $0 != UInt8(ascii: "'") && $0 != 0x20 }.map(formulaSigns.contains) == true
+  }
+
+  private static func withoutTextMark(_ text: String) -> String {
+    text.hasPrefix("'") && needsTextMark(text) ? String(text.dropFirst()) : text
+  }
+
   package var table: String {
-    func cell(_ text: String) -> String {
-      text.utf8.contains { ",;\"\r\n".utf8.contains($0) } ? "\"" + text.replacing("\"", with: "\"\"") + "\"" : text
+    func cell(_ value: String) -> String {
+      let text = Self.needsTextMark(value) ? "'" + value : value
+      let needsQuotes = text.utf8.contains { ",;\t\"\r\n".utf8.contains($0) }
+      return needsQuotes ? "\"" + text.replacing("\"", with: "\"\"") + "\"" : text
     }
     let rows = entries.map {
       [$0.file, $0.column, $0.meaning, $0.publicValues.joined(separator: ","), $0.type?.rowName ?? "", $0.remark]
@@ -71,7 +84,7 @@ extension ColumnMeanings {
     guard case .whole(let cells, let count) = CSVRecord.read(text, separator: separator, .csv, isEnd: true) else {
       return nil
     }
-    return (cells.map { Row.trimmed(String(validating: $0.bytes, as: UTF8.self) ?? String(latin1: $0.bytes)) }, count)
+    return (cells.map { Row.trimmed(withoutTextMark(String(decoding: $0.bytes, as: UTF8.self))) }, count)
   }
 
   private mutating func add(_ cells: [String], _ names: [String]) throws(Mistake) {

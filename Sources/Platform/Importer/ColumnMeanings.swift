@@ -19,8 +19,6 @@ package struct ColumnMeanings: Sendable {
     /// Whether the meaning is another than the name has by itself.
     var renames: Bool { !["", "?"].contains(meaning) && ColumnNames.plain(meaning) != ColumnNames.plain(column) }
     var isCorrection: Bool { renames && meaning != "ignore" || !publicValues.isEmpty }
-    /// Whether it is as a dry run has written it, and changes nothing.
-    var isUncorrected: Bool { !remark.isEmpty && !renames && publicValues.isEmpty }
     var hidesRows: Bool { ColumnNames.usual[meaning]?.column.isMark == true }
   }
 
@@ -67,39 +65,18 @@ package struct ColumnMeanings: Sendable {
     }
   }
 
-  /// A dry run lists every column, file by file. If such a table ends before an unknown column, it may have lost a rule.
-  /// A table that has only corrections gives no such evidence.
-  func questionsAboutTruncation(_ files: [ImportFile]) -> [ImportPlan.Question] {
-    guard entries.contains(where: \.isUncorrected) else { return [] }
+  /// A table that was cut off may have lost the rule that hides rows, so it needs a line for each unknown column.
+  func questionsAboutUnlistedColumns(_ files: [ImportFile]) -> [ImportPlan.Question] {
+    if entries.isEmpty { return [] }
     return files.flatMap { file -> [ImportPlan.Question] in
-      let lines = places(for: file.source.name)
-      let own = lines.filter { !entries[$0].file.isEmpty }
-      guard own.isEmpty || own.last == entries.indices.last else { return [] }
-      let listed = Set(lines.map { ColumnNames.plain(entries[$0].column) })
-      let end = own.isEmpty ? nil : file.columns.all.lastIndex { listed.contains($0.key) }
-      let unlisted = file.columns.all.dropFirst(end ?? 0).filter { !listed.contains($0.key) && !$0.isInner }
+      let listed = Set(places(for: file.source.name).map { ColumnNames.plain(entries[$0].column) })
+      let unlisted = file.columns.all.filter { !listed.contains($0.key) && !$0.isInner }
       return unlisted.filter { $0.place == nil && !$0.isIgnored && $0.rules.isEmpty }.map { column in
         ImportPlan.Question(
           file: "--columns",
-          text: "it may be truncated: it has no line for \(Mistake.quoted(column.name)) of \(file.source.name). "
-            + "Restore or add that line",
+          text: "it has no line for \(Mistake.quoted(column.name)) of \(file.source.name). Add that line",
           answers: [.init(option: "column", value: "\(column.name)=ignore", meaning: "the column hides nothing")])
       }
-    }
-  }
-
-  /// Names the columns whose rules the table may have lost without any evidence.
-  func notesOnUnlistedColumns(_ files: [ImportFile]) -> [String] {
-    if entries.isEmpty { return [] }
-    let listsAllColumns = entries.contains(where: \.isUncorrected)
-    return files.compactMap { file -> String? in
-      let listed = Set(places(for: file.source.name).map { ColumnNames.plain(entries[$0].column) })
-      let unlisted = file.columns.all.filter { !listed.contains($0.key) && !$0.isInner && !$0.isIgnored }
-      let names = unlisted.filter { $0.rules.isEmpty && (listsAllColumns || $0.place == nil) }.map(\.name)
-      if names.isEmpty { return nil }
-      return
-        "\(file.source.name): --columns has no line for \(names.map { Mistake.quoted($0) }.joined(separator: ", ")). "
-        + "If that file was truncated, rows that its lost lines hide become public"
     }
   }
 

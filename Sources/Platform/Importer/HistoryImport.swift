@@ -65,6 +65,7 @@ public final class HistoryImport {
         if try !ledger.knows(Ledger.tellsLog) { try takeOverLedger(at: path, options) }
         let files = try survey(sources, options, times)
         if plan.questions.isEmpty { try prepareSteps(files, options) }
+        if !plan.questions.isEmpty { steps = [] }
         try options.platform.requireComplete()
         return plan.questions.isEmpty
       }
@@ -136,7 +137,6 @@ public final class HistoryImport {
       try LostColumnCheck(files: files, ledger: ledger, options: options, hadHiddenUsers: hadHiddenUsers).run(
         into: &plan)
     }
-    if plan.questions.isEmpty { plan.notes += options.meanings.notesOnUnlistedColumns(files) }
     plan.keptHidden = try ledger.keptHiddenCount()
     // Mentions in posts need the handles, and an interrupted import must not leave posts without the blocks.
     let others = files.filter { $0.columns.usualType != .profile }
@@ -163,6 +163,9 @@ public final class HistoryImport {
     addStep(writing: ledger.privateUsers.nextLocks)
     if try ledger.knows("imported") {
       let withdrawal = try Withdrawal(files, ledger, age, options)
+      if !options.allowsDeletions, let question = try withdrawal.questionAboutDeletions(in: files) {
+        plan.questions.append(question)
+      }
       for file in files where file.hasMarks {
         addStep(reading: file, namesMistakes: false) { row, line, output in
           guard let event = try withdrawal.undo(row, line: line, in: file), try !undone.add(event) else { return }

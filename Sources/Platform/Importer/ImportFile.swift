@@ -75,7 +75,7 @@ final class ImportFile {
     secondUserID = survey.secondUserID
     times.settleOrder()
     layout.nulls = reader.evidence.nulls.isEmpty ? reader.evidence.nullsInWords : reader.evidence.nulls
-    var notes = survey.notes + reader.notes
+    var notes = survey.notes
     if isOutdated { notes.append("users whom a newer file has marked stay private or hidden. Export it again") }
     plan.files.append(survey.summary(format: isJSON ? "json" : layout.dialect.rawValue))
     plan.notes += notes.map { "\(source.name): \($0)" }

@@ -9,7 +9,7 @@ public struct ImportOptions: Sendable {
 
     public init() {}
 
-    subscript(file: String) -> Value? { single[file] ?? all }
+    public subscript(file: String) -> Value? { single[file] ?? all }
   }
 
   /// The values of a column that mean public. `NULL` is a missing value, and `*` is every other.
@@ -42,6 +42,10 @@ public struct ImportOptions: Sendable {
   public var now: Int64
   /// Whether the files are known to be only a part of the export, so that a missing row hides nothing.
   package var allowsPartial = false
+  /// Whether the user has stated that accounts are public, unless the files mark them.
+  package var isAllPublic = false
+  /// Whether the files may delete posts and accounts that an earlier import has published.
+  package var allowsDeletions = false
   /// Whether the files may unlock or unsuspend an account that an earlier import has hidden.
   package var allowsPublishing = false
   /// Whether the files may delete, edit and accept followers although a newer export may have been imported.

@@ -19,6 +19,7 @@ final class Bench {
   init(isStrict: Bool = false) {
     options.allowsPartial = !isStrict
     options.allowsPublishing = !isStrict
+    options.allowsDeletions = !isStrict
   }
 
   deinit { for end in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: path + end) } }

@@ -33,11 +33,8 @@ private let clean = """
     clean.replacing(",", with: ", ").replacing(",  ", with: ", "), objects.joined(separator: "\n\n"),
     "[\n" + objects.joined(separator: ",\n").replacing(",\"", with: ",\n  \"") + "\n]",
   ]
-  let wide = "\u{feff}" + String(repeating: " ", count: 3000) + "\n" + clean
-  let files =
-    texts.map { Array($0.utf8) } + [
-      wide.utf16.flatMap { [UInt8($0 & 255), UInt8($0 >> 8)] }, clean.unicodeScalars.map { UInt8($0.value) },
-    ]
+  let padded = "\u{feff}" + String(repeating: " ", count: 4080) + "\n" + clean
+  let files = (texts + [padded]).map { Array($0.utf8) }
   let wanted = try Bench().run(clean)
   for (number, file) in files.enumerated() {
     let bench = Bench()

@@ -30,6 +30,26 @@ final class Withdrawal {
   /// What the ledger remembers of `--public`.
   static func fact(thatIsPublic value: String, in column: String) -> String { "public \(column)=\(value)" }
 
+  /// Counts what the files would delete for the first time, and changes nothing. Nil if that is nothing.
+  func questionAboutDeletions(in files: [ImportFile]) throws -> ImportPlan.Question? {
+    try ledger.file.run("SAVEPOINT rehearsal")
+    for file in files where file.hasMarks {
+      try file.eachRow { row, line in
+        // The conversion reports such a row.
+        do { _ = try undo(row, line: line, in: file) } catch is Mistake {}
+      }
+    }
+    let posts = try ledger.file.run("SELECT count(*) FROM leaving_post WHERE id NOT IN deleted AND id NOT IN gone_post")
+    let users = try ledger.file.run("SELECT count(*) FROM leaving_user WHERE id IN member AND id NOT IN gone")
+    try ledger.file.run("ROLLBACK TO rehearsal")
+    guard let posts, let users, posts != "0" || users != "0" else { return nil }
+    return ImportPlan.Question(
+      file: "deletions",
+      text: "the files hide what an earlier import has published, and no later import can bring it back. "
+        + "Posts and comments to delete: \(posts). Accounts to delete: \(users)",
+      answers: [.init(option: "allow-deletions", value: "", meaning: "your app has deleted or hidden that many")])
+  }
+
   /// The event that undoes a hidden row. Posts are only noted, for `nextDeletions`.
   func undo(_ written: Row, line: Int, in file: ImportFile) throws -> Event? {
     guard let mark = written.mark, let type = written.type, try isCertain(mark, type) else { return nil }

@@ -10,7 +10,7 @@ struct CompletenessCheck {
   /// For files that were read without a question.
   func questions() throws -> [ImportPlan.Question] {
     var questions = options.meanings.questions(about: files, allowsPartial: options.allowsPartial)
-    if questions.isEmpty { questions = options.meanings.questionsAboutTruncation(files) }
+    if questions.isEmpty { questions = options.meanings.questionsAboutUnlistedColumns(files) }
     if !options.allowsPartial { questions += try aboutUnusedOptions + aboutEmptyFiles + aboutTruncation() }
     if !options.allowsPublishing { questions += aboutDroppedColumns }
     return try questions + aboutForgottenRules() + aboutMissingRows()

@@ -1,7 +1,7 @@
 import Libc
 import Social
 
-/// Notices that an export has lost a column that hid rows in an earlier import, or the whole file of users.
+/// Notices that an export does not say who is private, or has lost a column that hid rows in an earlier import.
 ///
 /// One platform may get exports from several sources. Two imports have the same source if they share a trait: a user,
 /// a folder apart from its digits, or the other columns of their users.
@@ -20,14 +20,14 @@ struct LostColumnCheck {
     let hiding = Self.types.filter { type in
       !keys(hiding: type).isEmpty && (type == .profile || files.contains { $0.types.contains(type) && $0.hasMarks })
     }
-    if !hasHistory, !options.allowsPartial, !statesPrivacy, files.contains(where: { $0.types.contains(.post) }) {
-      plan.notes.append("No file says who is private, so new accounts and their posts will be public")
-    }
-    guard hasHistory || !hiding.isEmpty else { return }
+    let needsStatement = !statesPrivacy && !options.isAllPublic && !options.allowsPartial
+    guard hasHistory || !hiding.isEmpty || needsStatement else { return }
     try collectTraits()
-    if hasHistory, !options.allowsPartial {
-      try checkUsers(into: &plan)
-      if !options.allowsPublishing { plan.questions += try Self.types.dropFirst().compactMap(question(about:)) }
+    if !options.allowsPartial {
+      if let question = try questionAboutNewUsers(needsStatement: needsStatement) { plan.questions.append(question) }
+      if hasHistory, !options.allowsPublishing {
+        plan.questions += try Self.types.dropFirst().compactMap(question(about:))
+      }
     }
     for type in hiding {
       try ledger.file.run(
@@ -101,7 +101,7 @@ struct LostColumnCheck {
     meanings.contains { $0 == ColumnNames.usual[key]?.column }
   }
 
-  /// A new ledger, or one of release 0.5, knows only the users that are hidden.
+  /// A ledger without `source_columns` knows only the users that are hidden.
   private func lostColumnOfHiddenUser() throws -> String? {
     let present = keys(hiding: .profile).union(ignoredKeys)
     var last = ""
@@ -116,24 +116,27 @@ struct LostColumnCheck {
     return nil
   }
 
-  private func checkUsers(into plan: inout ImportPlan) throws {
+  private func questionAboutNewUsers(needsStatement: Bool) throws -> ImportPlan.Question? {
     let sql: StaticString = """
       SELECT n || ', such as “' || example || '”' FROM (
         SELECT count(*) AS n, min(id) AS example FROM shown_user WHERE id NOT IN member AND id NOT IN gone
         AND id NOT IN (SELECT id FROM private_user UNION SELECT id FROM stored_lock UNION SELECT id FROM hidden_user)
       ) WHERE n > 0
       """
-    guard let newUsers = try ledger.file.run(sql) else { return }
+    guard let newUsers = try ledger.file.run(sql) else { return nil }
     if let column = try lostColumn(of: .profile) ?? lostColumnOfHiddenUser() {
-      plan.questions.append(
-        ImportPlan.Question(
-          file: "users",
-          text: "an earlier import had \(column), and this one does not. New users who may be private or banned: "
-            + "\(newUsers). Add the file of users with that column",
-          answers: [.allowPartial(if: "all new users are public, unless these files hide them")]))
-    } else if !statesPrivacy {
-      plan.notes.append("No file says who is private. New accounts that will be public: \(newUsers)")
+      return ImportPlan.Question(
+        file: "users",
+        text: "an earlier import had \(column), and this one does not. New users who may be private or banned: "
+          + "\(newUsers). Add the file of users with that column",
+        answers: [.allowPartial(if: "all new users are public, unless these files hide them")])
     }
+    guard needsStatement else { return nil }
+    return ImportPlan.Question(
+      file: "users",
+      text: "no file says who is private. New accounts that everybody could read: \(newUsers). "
+        + "Add the file of users, with a column such as is_private",
+      answers: [.init(option: "all-public", value: "", meaning: "none of these accounts is private")])
   }
 
   /// JSON is exempt, because it may omit the members that hide nothing.

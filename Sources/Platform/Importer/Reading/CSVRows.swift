@@ -18,15 +18,9 @@ struct CSVRows: RowSplitter {
   private var widest: [String] = []
   private var line = 1
   private var isSkipping = false
-  private var firstLineInWindows1252: Int?
   private(set) var evidence = Dialect.Evidence()
 
   init(_ known: FileColumns, _ layout: Layout) { (self.known, self.layout) = (known, layout) }
-
-  var notes: [String] {
-    firstLineInWindows1252.map { ["line \($0) is the first that is not UTF-8; such lines were read as Windows-1252"] }
-      ?? []
-  }
 
   mutating func split(
     _ text: UnsafeBufferPointer<UInt8>, isEnd: Bool, _ take: (Int, Result<[Field], Mistake>) -> Void
@@ -89,7 +83,7 @@ struct CSVRows: RowSplitter {
     guard line <= Self.mostTitleLines else { throw missingHeader }
     for separator in Self.separators {
       guard case .whole(let cells, _) = CSVRecord.read(text, separator: separator, .csv, isEnd: true) else { continue }
-      let names = cells.map { Row.trimmed(String(validating: $0.bytes, as: UTF8.self) ?? String(latin1: $0.bytes)) }
+      let names = cells.map { Row.trimmed(String(decoding: $0.bytes, as: UTF8.self)) }
       if names.count(where: { !$0.isEmpty }) > max(1, widest.count) { widest = names.filter { !$0.isEmpty } }
       let places = names.compactMap { known.options.names[$0] }
       let hasUser = places.contains { [.id, .user, .follower, .handle].contains($0.column) }
@@ -151,9 +145,7 @@ struct CSVRows: RowSplitter {
       }
       let hasSpace = header.last?.bytes.first == 0x20 && cell.bytes.first == 0x20 && !cell.isQuoted
       let bytes = hasSpace ? Array(cell.bytes.dropFirst()) : cell.bytes
-      guard let text = text(bytes) ?? (meaning == nil ? String(latin1: bytes) : nil) else {
-        return .failure(Mistake("it is neither UTF-8 nor Windows-1252. Save the file as UTF-8"))
-      }
+      let text = String(decoding: bytes, as: UTF8.self)
       let isPlainAttachment = meaning == .attachments && !text.isEmpty && (try? JSON(parsing: text)) == nil
       let isNested = meaning == nil && text.utf8.starts(with: #"{""#.utf8)
       fields.append(Field(column: column, value: isPlainAttachment ? text.json.text() : text, isNested: isNested))
@@ -171,17 +163,5 @@ struct CSVRows: RowSplitter {
     }
     if null != .empty || meaning == .deleted || meaning == .parent { evidence.nulls.insert(null) }
     return true
-  }
-
-  /// The characters 0x80 to 0x9f of Windows-1252, in which spreadsheets save Western languages.
-  private static let windowsSigns = Array("€\u{81}‚ƒ„…†‡ˆ‰Š‹Œ\u{8d}Ž\u{8f}\u{90}‘’“”•–—˜™š›œ\u{9d}žŸ".utf16)
-
-  private mutating func text(_ bytes: [UInt8]) -> String? {
-    if let text = String(validating: bytes, as: UTF8.self) { return text }
-    // Western words have few letters beyond ASCII in a row. Other scripts have many.
-    guard !bytes.split(whereSeparator: { $0 < 0x80 }).contains(where: { $0.count > 3 }) else { return nil }
-    firstLineInWindows1252 = firstLineInWindows1252 ?? line
-    let units = bytes.map { (0x80..<0xa0).contains($0) ? Self.windowsSigns[Int($0) - 0x80] : UInt16($0) }
-    return String(decoding: units, as: UTF16.self)
   }
 }

@@ -13,8 +13,6 @@ struct JSONRows: RowSplitter {
   /// PostgreSQL's `COPY` doubles each backslash, also in JSON.
   private let hasEscapes: Bool
 
-  var notes: [String] { [] }
-
   /// Nil if the text does not begin like JSON.
   init?(ifItFits start: [UInt8], _ columns: FileColumns, hasEscapes: Bool) {
     self.columns = columns

@@ -24,8 +24,6 @@ protocol RowSplitter {
   mutating func split(
     _ text: UnsafeBufferPointer<UInt8>, isEnd: Bool, _ take: (Int, Result<[Field], Mistake>) -> Void
   ) throws(Mistake) -> Int
-  /// What people should know about how the file was read.
-  var notes: [String] { get }
   var evidence: Dialect.Evidence { get }
 }
 
@@ -47,8 +45,6 @@ final class RowReader {
     self.layout = layout
     file = SavedFile(source, returns: layout.returns)
   }
-
-  var notes: [String] { splitter?.notes ?? [] }
 
   var evidence: Dialect.Evidence {
     var evidence = splitter?.evidence ?? Dialect.Evidence()

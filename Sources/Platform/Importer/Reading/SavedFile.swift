@@ -1,6 +1,4 @@
-import Primitives
-
-/// Turns the bytes of a file, as editors, spreadsheets and databases save it, into UTF-8.
+/// The text of a UTF-8 file, with the line breaks and byte order marks of editors, spreadsheets and databases.
 struct SavedFile {
   /// What becomes of carriage returns.
   enum Returns {
@@ -15,10 +13,9 @@ struct SavedFile {
 
   private let source: ImportSource
   private let returns: Returns
-  /// Nil for UTF-8.
-  private var encoding: WideEncoding?
-  /// Bytes that are not decoded yet.
+  /// The bytes of a character that the next piece may continue.
   private var raw: [UInt8] = []
+  private var lineFeeds = 0
   private var wasReturn = false
   private(set) var offset = 0
   private(set) var isAtEnd = false
@@ -36,24 +33,32 @@ struct SavedFile {
       offset = offset + piece.count
       isAtEnd = piece.isEmpty
     } while offset < Self.sampleBytes && !isAtEnd
-    if isFirst { encoding = try Self.encoding(of: raw) }
-    append(decoded())
+    if isFirst { try Self.refuseArchive(beginningWith: raw) }
+    append(try takeWholeCharacters())
   }
 
-  private static func encoding(of start: [UInt8]) throws(Mistake) -> WideEncoding? {
+  private static func refuseArchive(beginningWith start: [UInt8]) throws(Mistake) {
     if start.starts(with: [0x1f, 0x8b]) {
       throw Mistake("it is compressed with gzip. Use: gunzip -c FILE | streamsocial import -")
     }
     if start.starts(with: "PK\u{3}\u{4}".utf8) || start.starts(with: [0xd0, 0xcf, 0x11, 0xe0]) {
       throw Mistake("it is a workbook or a ZIP archive. Save it as CSV, or unpack it")
     }
-    return WideEncoding(of: start)
   }
 
-  private mutating func decoded() -> [UInt8] {
-    if let encoding { return encoding.takeText(from: &raw).utf8 }
-    defer { raw = [] }
-    return raw
+  private mutating func takeWholeCharacters() throws(Mistake) -> [UInt8] {
+    func isText(_ bytes: ArraySlice<UInt8>) -> Bool { String(validating: bytes, as: UTF8.self) != nil }
+    let end = isAtEnd ? raw.count : raw.suffix(4).lastIndex { $0 >= 0xc0 } ?? raw.count
+    let whole = raw[..<end]
+    guard isText(whole) else {
+      let before = whole.split(separator: 0x0a, omittingEmptySubsequences: false).prefix(while: isText).count
+      throw Mistake(
+        "line \(lineFeeds + before + 1) is not UTF-8. Save the file as UTF-8, or name its encoding, "
+          + "as in --encoding windows-1252 or --encoding utf-16")
+    }
+    lineFeeds += whole.count { $0 == 0x0a }
+    raw = Array(raw[end...])
+    return Array(whole)
   }
 
   /// Converts line breaks, and leaves out byte order marks, which joined files have before any line.

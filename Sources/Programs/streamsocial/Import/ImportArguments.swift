@@ -25,6 +25,12 @@ enum ImportArguments {
   )
   private static let columns = Option.text(
     "columns", "FILE", kind: .path, help: "The columns' meanings: a file from --write-columns, with your corrections")
+  private static let encoding = Option.repeated(
+    "encoding", "[FILE=]NAME", help: "The encoding of files that are not UTF-8, as in windows-1252 or utf-16")
+  private static let allPublic = Option.flag(
+    "all-public", help: "No account is private. Without this, a file must say who is")
+  private static let allowDeletions = Option.flag(
+    "allow-deletions", help: "Permanently delete imported posts and accounts that the files now hide")
   private static let allowPartial = Option.flag(
     "allow-partial", help: "The files are only a part of the export; users without a row count as public")
   private static let allowPublish = Option.flag(
@@ -39,8 +45,9 @@ enum ImportArguments {
     "allow-simulated-users", help: "Merge your users with simulated users of traffic or demo that have the same ids")
 
   static let specs = [
-    columns.spec, type.spec, column.spec, open.spec, format.spec, header.spec, dates.spec, zone.spec, allowPartial.spec,
-    allowPublish.spec, allowOutdated.spec, removeFollowers.spec, allowMissingBlocks.spec, allowSimulated.spec,
+    columns.spec, type.spec, column.spec, open.spec, format.spec, header.spec, encoding.spec, dates.spec, zone.spec,
+    allPublic.spec, allowDeletions.spec, allowPartial.spec, allowPublish.spec, allowOutdated.spec, removeFollowers.spec,
+    allowMissingBlocks.spec, allowSimulated.spec,
   ]
 
   static func options(_ arguments: Arguments) throws -> ImportOptions {
@@ -54,6 +61,8 @@ enum ImportArguments {
     }
     options.dateOrder = DateOrder(rawValue: arguments[dates])
     options.zone = arguments[zone]
+    options.isAllPublic = arguments[allPublic]
+    options.allowsDeletions = arguments[allowDeletions]
     options.allowsPartial = arguments[allowPartial]
     options.allowsPublishing = arguments[allowPublish]
     options.allowsOutdated = arguments[allowOutdated]
@@ -73,15 +82,21 @@ enum ImportArguments {
       }
     }
     if !arguments[columns].isEmpty {
-      let input = try ImportInput(arguments[columns])
+      let input = try ImportInput(arguments[columns], encoding: encodings(arguments).single[arguments[columns]])
       options.meanings = try ColumnMeanings(table: ImportSource(name: input.name) { try input.piece(at: $0) })
     }
     return options
   }
 
   /// The files to import. `*.csv` may also match the file with the meanings.
-  static func files(_ arguments: Arguments) -> [String] {
-    arguments.positionals.filter { $0.trimmingPrefix("./") != arguments[columns].trimmingPrefix("./") }
+  static func inputs(_ arguments: Arguments) throws -> [ImportInput] {
+    let encodings = try encodings(arguments)
+    let paths = arguments.positionals.filter { $0.trimmingPrefix("./") != arguments[columns].trimmingPrefix("./") }
+    return try paths.map { try ImportInput($0, encoding: encodings[ImportInput.name(of: $0)]) }
+  }
+
+  private static func encodings(_ arguments: Arguments) throws(UsageError) -> ImportOptions.ByFile<String> {
+    try byFile(encoding, arguments, "a name that `iconv -l` lists") { Transcoder(from: $0) == nil ? nil : $0 }
   }
 
   /// A file may be named without its folder.
@@ -101,7 +116,8 @@ enum ImportArguments {
         continue
       }
       let wanted = ImportInput.name(of: String(text[..<sign]))
-      let files = arguments.positionals.map(ImportInput.name(of:)).filter { $0 == wanted || $0.hasSuffix("/" + wanted) }
+      let names = (arguments.positionals + [arguments[columns]]).map(ImportInput.name(of:))
+      let files = names.filter { $0 == wanted || $0.hasSuffix("/" + wanted) }
       guard !files.isEmpty else { throw mistake("\(text): \(wanted) is not one of the files") }
       for file in files.contains(wanted) ? [wanted] : files { choices.single[file] = value }
     }

@@ -31,8 +31,8 @@ enum ImportCommand {
         follow    user_id, target_id, created_at
 
       Shares, mutes and blocks work like likes and follows. The ids are the app's own, and rows may have any order.
-      All files are read first. If a column may mean "hidden", or the export looks incomplete, nothing is stored.
-      Hidden rows are left out. If an earlier import has published them, they are deleted, which cannot be undone.
+      All files are read first. If it is unclear who may see a row, or the export looks incomplete, nothing is stored.
+      Hidden rows are left out. If an earlier import has published them, the import stops, and counts them.
       Private users get locked accounts, and banned ones are suspended. A changed text becomes an edit.
 
       DIR/platform/import.db remembers the ids for later imports. You can repeat an import, also after an interruption:
@@ -46,9 +46,9 @@ enum ImportCommand {
       Example("streamsocial import users.csv posts.csv --dry-run", "look first"),
       Example("streamsocial import *.csv --dry-run --write-columns columns.csv", "get the columns' meanings"),
       Example("streamsocial import *.csv --columns columns.csv", "give them back, corrected"),
-      Example("streamsocial import history.jsonl", "one file with rows of all types"),
+      Example("streamsocial import history.jsonl --all-public", "one file with rows of all types"),
       Example("streamsocial import users.csv posts.csv likes.csv", "a file for each table"),
-      Example("streamsocial import export.csv --type post --dates dmy --time-zone Europe/Berlin", "from a spreadsheet"),
+      Example("streamsocial import *.csv --dates dmy --encoding windows-1252", "from a spreadsheet"),
     ]
   ) { arguments in
     var options = try ImportArguments.options(arguments)
@@ -57,7 +57,7 @@ enum ImportCommand {
     guard table.isEmpty || options.isDryRun else {
       throw UsageError("--write-columns needs --dry-run", path: arguments.path)
     }
-    let inputs = try ImportArguments.files(arguments).map { try ImportInput($0) }
+    let inputs = try ImportArguments.inputs(arguments)
     let report = ImportReport()
     defer { report.clearProgress() }
     // A missing cluster shows before the long reading of the files.

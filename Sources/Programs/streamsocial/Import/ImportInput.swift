@@ -1,7 +1,7 @@
 import ClusterHost
 import Libc
 
-/// A file of an import. It is read several times, so a pipe is first copied to a temporary file.
+/// A file of an import. It is read several times, so a pipe or another encoding is first copied to a temporary file.
 final class ImportInput {
   let name: String
   /// What is appended later has not been looked at, and is not read.
@@ -14,21 +14,25 @@ final class ImportInput {
 
   static func name(of path: String) -> String { path == "-" ? "standard input" : path }
 
-  init(_ path: String) throws(ClusterError) {
+  /// Without an `encoding`, the file is UTF-8.
+  init(_ path: String, encoding: String?) throws(ClusterError) {
     name = Self.name(of: path)
     descriptor = path == "-" ? dup(0) : open(path, O_RDONLY | O_CLOEXEC)
     var status = stat()
     guard descriptor >= 0, fstat(descriptor, &status) == 0 else { throw failure }
-    if status.st_mode & S_IFMT == S_IFREG, lseek(descriptor, 0, SEEK_CUR) == 0 {
-      size = Int(status.st_size)
+    let isFile = status.st_mode & S_IFMT == S_IFREG && lseek(descriptor, 0, SEEK_CUR) == 0
+    if isFile {
       #if os(Linux)
         let time = status.st_mtim
       #else
         let time = status.st_mtimespec
       #endif
       modified = Int64(time.tv_sec) &* 1000 &+ Int64(time.tv_nsec) / 1_000_000
+    }
+    if isFile, encoding == nil {
+      size = Int(status.st_size)
     } else {
-      try copy()
+      try copy(through: encoding.flatMap(Transcoder.init(from:)))
     }
   }
 
@@ -46,11 +50,14 @@ final class ImportInput {
 
   private var failure: ClusterError { ClusterError(.system, "cannot read \(name): \(errorText())") }
 
-  private func copy() throws(ClusterError) {
+  private func copy(through transcoder: Transcoder?) throws(ClusterError) {
     let (pipe, folder) = (descriptor, environmentVariable("TMPDIR") ?? "/tmp")
     defer { close(pipe) }
     var cannotCopy: ClusterError {
       ClusterError(.system, "cannot copy \(name) to \(folder): \(errorText()). Set TMPDIR to a folder with room for it")
+    }
+    var notInEncoding: ClusterError {
+      ClusterError(.system, "line \(transcoder?.line ?? 1) of \(name) is not in the encoding that --encoding names")
     }
     var path = Array("\(folder)/streamsocial-import-XXXXXX".utf8CString)
     descriptor = mkstemp(&path)
@@ -59,13 +66,14 @@ final class ImportInput {
     while case let count = read(pipe, &bytes, bytes.count), count != 0 {
       if count < 0, errno == EINTR { continue }
       guard count > 0 else { throw failure }
-      var rest = bytes[..<count]
+      guard var rest = transcoder.map({ $0.utf8(of: bytes[..<count]) }) ?? bytes[..<count] else { throw notInEncoding }
+      size += rest.count
       while !rest.isEmpty {
         let written = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
         guard written > 0 else { throw cannotCopy }
         rest = rest.dropFirst(written)
       }
-      size += count
     }
+    if transcoder?.isInsideCharacter == true { throw notInEncoding }
   }
 }
