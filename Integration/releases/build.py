@@ -58,16 +58,8 @@ class Build:
     def servers(self) -> str:
         return ",".join(f"127.0.0.1:{self.ports.client(node)}" for node in (1, 2, 3))
 
-    def has_command(self, name: str) -> bool:
-        return self.attempt("streamsocial", name, "--help").returncode == 0
-
-    @property
-    def has_platform(self) -> bool:
-        return (self.programs / "streamsocial-platform").exists()
-
     @property
     def surroundings(self) -> dict[str, Any]:
-        """Releases that do not know the variable find the cluster only if its directory is named `.streamsocial`."""
         variables = {name: value for name, value in os.environ.items() if not name.startswith("STREAMSOCIAL_")}
         variables["STREAMSOCIAL_CLUSTER"] = str(self.directory)
         if self.database:
@@ -112,8 +104,7 @@ class Build:
         """Runs three brokers. They check access, but allow everything to clients without a login."""
         words = ["up", "--detach", "--restart", "never", "--port", self.port, "--data-dir", self.directory, *options]
         words += if_supported(self.programs / "streamsocial", "--reset-options")
-        if self.has_platform:
-            words += ["--gateway-port", self.gateway_port if platform else 0]
+        words += ["--gateway-port", self.gateway_port if platform else 0]
         for line in (
             "offsets.topic.num.partitions=3",
             "transaction.state.log.num.partitions=3",

@@ -9,6 +9,8 @@ import time
 from collections.abc import Iterable
 from typing import Any
 
+from support.cluster import if_supported
+
 from .build import Build, ask, wait_for
 
 CODECS = ("none", "gzip", "snappy", "lz4", "zstd")
@@ -121,8 +123,6 @@ def write_records(build: Build) -> None:
 def fill_platform(build: Build) -> list[str]:
     """Returns the questions whose answers show what was written."""
     questions = [*QUESTIONS, f"/v1/posts/{write_events(build)}"]
-    if not build.has_command("import"):
-        return questions
     import_rows(build, PAST)
     events = [
         {"type": "edit", "user_id": "grace", "post_id": "p1", "text": "Fog on the river", "attachments": [{"w": 1}]},
@@ -132,9 +132,7 @@ def fill_platform(build: Build) -> list[str]:
     ]
     sent = ask(build.gateway_port, "POST", "/v1/events", events)
     assert sent.status == 200, sent.body
-    questions += QUESTIONS_ON_THE_PAST + (moderate_and_erase(build) if build.has_command("erase") else [])
-    has_private_accounts = b"accept_follower" in ask(build.gateway_port, "GET", "/v1/openapi.json").body
-    return questions + (lock_an_account(build) if has_private_accounts else [])
+    return questions + QUESTIONS_ON_THE_PAST + moderate_and_erase(build) + lock_an_account(build)
 
 
 def lock_an_account(build: Build) -> list[str]:
@@ -188,7 +186,8 @@ def as_lines(rows: Iterable[object]) -> bytes:
 
 
 def import_rows(build: Build, rows: Iterable[object]) -> None:
-    build.run("import", "-", "--data-dir", build.directory, given=as_lines(rows))
+    statement = if_supported(build.programs / "streamsocial", "--all-public", command="import")
+    build.run("import", "-", *statement, "--data-dir", build.directory, given=as_lines(rows))
 
 
 def import_more(build: Build) -> None:

@@ -18,7 +18,7 @@ from support.ports import free_port
 from support.services.postgres import Postgres, address
 from support.protocol.transactions import read_committed
 
-from . import outputs, stored
+from . import stored
 from .build import Build, wait_for
 
 # The metadata has the addresses of the voters and of the mirror's source. So the data opens on these ports again.
@@ -72,9 +72,9 @@ def record(programs: pathlib.Path, folder: pathlib.Path, archive: pathlib.Path) 
         unfinished = write_transactions(east)
         for protocol in PROTOCOLS:
             read_as_member(east, protocol, 2)
-        status = json.loads(west.run("mirror", "status", "east", "--wait", "-o", "json"))
+        west.run("mirror", "status", "east", "--wait")
         wait_for(lambda: copied(west) == copied(east), "the mirror has the records and the groups' offsets")
-        expected |= {"cluster": state(east), "copied": copied(west), "mirror": sorted(set(outputs.fields(status)))}
+        expected |= {"cluster": state(east), "copied": copied(west)}
         east.run("kill", 3, "--data-dir", east.directory)
     del unfinished
     (folder / "expected.json").write_text(json.dumps(expected, indent=1))

@@ -292,14 +292,14 @@ class Cluster:
         until(whole, 90, f"topic {name} is whole")
 
 
-def if_supported(program: pathlib.Path, flag: str) -> list[str]:
-    """Earlier releases lack these flags of `up`, and always behave as if they were given."""
-    return [flag] if flag in usage_of_up(program) else []
+def if_supported(program: pathlib.Path, flag: str, command: str = "up") -> list[str]:
+    """Earlier releases lack these flags, and always behave as if they were given."""
+    return [flag] if flag in usage(program, command) else []
 
 
 @functools.cache
-def usage_of_up(program: pathlib.Path) -> str:
-    return subprocess.run([program, "up", "--help"], capture_output=True, text=True, stdin=subprocess.DEVNULL).stdout
+def usage(program: pathlib.Path, command: str) -> str:
+    return subprocess.run([program, command, "--help"], capture_output=True, text=True, stdin=subprocess.DEVNULL).stdout
 
 
 def kafka_without_agent(folder: pathlib.Path) -> pathlib.Path:

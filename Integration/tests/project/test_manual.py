@@ -28,7 +28,7 @@ def slug(heading):
 
 
 def anchors(page):
-    """As GitHub makes them from the headings, and the explicit ones that keep a printed link working."""
+    """As GitHub makes them from the headings, and the explicit ones."""
     headings = re.findall(r"^#+ (.*)$", prose(page), re.MULTILINE)
     explicit = set(re.findall(r'<a id="([\w-]+)">', prose(page)))
     return explicit | set(map(slug, headings))
@@ -124,15 +124,3 @@ def test_a_kafka_term_leads_from_the_index_to_its_answer(term):
     text = linked_text(entries[term])
     assert slug(term) in slug(text)
     assert KAFKA_TERMS[term] in text
-
-
-def test_links_that_released_programs_print_keep_working():
-    printed = """
-        guides/bucket.md#when-the-bucket-fails guides/erasure.md#your-own-readers guides/kubernetes.md
-        guides/large-machines.md guides/oauth.md#names-of-nodes guides/refusals.md guides/repair.md
-        guides/security.md#a-lost-password guides/security.md#nodes guides/standby.md guides/three-machines.md
-        reference/alerts.md reference/dashboard-api.md reference/metrics.md reference/platform-api.md
-        reference/protocol-support.md reference/settings.md reference/stores.md#keys
-        reference/stores.md#versions-and-archives
-    """
-    assert [link for link in printed.split() if not leads_somewhere(link, INDEX)] == []

@@ -6,11 +6,11 @@ import shutil
 
 import pytest
 
+from releases.archives import archives
 from releases.stored import contains
 from releases.stored_bucket import PROPERTIES, TOPICS, await_backup, contents, output, unpack
 from support.services import bucket as store
 from support.cluster import Cluster
-from support.paths import ROOT
 from support.regions import write
 from support.protocol.transactions import read_committed
 from support.waiting import until
@@ -20,7 +20,7 @@ pytestmark = [
     pytest.mark.embedded_only,
     pytest.mark.skipif(not store.MINIO.exists(), reason=f"skipped: {store.MINIO_MISSING}"),
 ]
-ARCHIVES = sorted((ROOT / "Integration" / "recorded").glob("*/bucket.tar.xz"))
+ARCHIVES = archives("*/bucket.tar.xz")
 
 
 @pytest.fixture(scope="module")
@@ -29,7 +29,7 @@ def buckets():
         yield buckets
 
 
-@pytest.fixture(params=ARCHIVES, ids=lambda archive: archive.parent.name)
+@pytest.fixture(params=ARCHIVES)
 def recorded(request, buckets, tmp_path):
     """A cluster that does not run yet, and what the release read from it."""
     bucket = next(buckets)

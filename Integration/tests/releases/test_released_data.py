@@ -9,17 +9,18 @@ import pytest
 from confluent_kafka.admin import AdminClient
 
 from releases import stored
+from releases.archives import archives
 from releases.build import Build, ask, wait_for
 from releases.stored import contains, wrong_answers
 from support.cluster import Cluster
-from support.paths import RELEASE, ROOT
+from support.paths import RELEASE
 
-ARCHIVES = sorted((ROOT / "Integration" / "recorded").glob("*/data.tar.xz"))
+ARCHIVES = archives("*/data.tar.xz")
 
 pytestmark = pytest.mark.embedded_only
 
 
-@pytest.fixture(params=ARCHIVES, ids=lambda path: path.parent.name)
+@pytest.fixture(params=ARCHIVES)
 def recorded(request, tmp_path, port):
     """This build with a fresh copy of a recorded directory, and what the release read from it."""
     with tarfile.open(request.param) as files:

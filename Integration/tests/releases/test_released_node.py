@@ -5,19 +5,19 @@ import tarfile
 
 import pytest
 
+from releases.archives import archives
 from releases.stored_node import JOBS, NEWEST, PROPERTIES
 from support.cluster import Cluster
 from support.platform.disk_search import places
-from support.paths import ROOT
 from support.protocol.transactions import read_committed
 from support.workloads.workers import Worker, accept
 
 pytestmark = pytest.mark.embedded_only
-ARCHIVES = sorted((ROOT / "Integration" / "recorded").glob("*/node.tar.xz"))
+ARCHIVES = archives("*/node.tar.xz")
 
 
 @pytest.mark.parametrize("state", ["crashed", "stopped"])
-@pytest.mark.parametrize("archive", ARCHIVES, ids=lambda archive: archive.parent.name)
+@pytest.mark.parametrize("archive", ARCHIVES)
 def test_the_node_continues(archive, state, tmp_path):
     with tarfile.open(archive) as files:
         files.extractall(tmp_path, filter="data")

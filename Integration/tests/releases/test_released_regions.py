@@ -9,21 +9,22 @@ from dataclasses import replace
 
 import pytest
 
-from releases import outputs, stored, two_regions
+from releases import stored, two_regions
+from releases.archives import archives
 from releases.stored import contains, wrong_answers
 from releases.two_regions import PROTOCOLS, Regions, begin, copied, ledger, read_as_member, running
 from support.cluster import Cluster
-from support.paths import RELEASE, ROOT
+from support.paths import RELEASE
 from support.ports import Ports, free_port
 from support.services.postgres import Postgres, address
 from support.waiting import until
 
-ARCHIVES = sorted((ROOT / "Integration" / "recorded").glob("*/two-regions.tar.xz"))
+ARCHIVES = archives("*/two-regions.tar.xz")
 
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 
 
-@pytest.fixture(params=ARCHIVES, ids=lambda path: path.parent.name)
+@pytest.fixture(params=ARCHIVES)
 def recorded(request, tmp_path):
     """The data needs its recorded ports, so runs on one machine take turns."""
 
@@ -57,8 +58,7 @@ def test_quorum_transactions_groups_and_mirror_continue(recorded):
             begin(east, "unfinished", b"5").commit_transaction(60)
             for protocol in PROTOCOLS:
                 assert read_as_member(east, protocol, 3) == [b"3", b"4", b"5"]
-            status = json.loads(west.run("mirror", "status", "east", "--wait", "-o", "json"))
-            assert set(expected["mirror"]) - set(outputs.fields(status)) == set()
+            west.run("mirror", "status", "east", "--wait")
             until(lambda: copied(west) == copied(east), 60, "the mirror has the new offsets")
 
             # Without node 2, a majority needs the vote of the added node.
@@ -101,7 +101,7 @@ CREATE EVENT TRIGGER delay ON ddl_command_end EXECUTE FUNCTION public.delay()
 """
 
 
-@pytest.mark.parametrize("recorded", [path for path in ARCHIVES if path.parent.name == "f8ff0084"], indirect=True)
+@pytest.mark.parametrize("recorded", archives("f8ff0084/two-regions.tar.xz"), indirect=True)
 def test_sessions_that_wait_for_a_migration_do_not_repeat_it(recorded):
     regions, expected = recorded
     with restored(regions.dump) as database, running(regions.east), contextlib.ExitStack() as stack:

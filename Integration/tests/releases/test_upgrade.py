@@ -12,7 +12,7 @@ from support.paths import ROOT
 
 RECORDED = sorted((ROOT / "Integration" / "recorded").glob("*.tar.xz"))
 
-pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
+pytestmark = [pytest.mark.long, pytest.mark.release, pytest.mark.embedded_only]
 
 
 @pytest.mark.parametrize("archive", RECORDED, ids=lambda path: path.name.removesuffix(".tar.xz"))
