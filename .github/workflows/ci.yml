@@ -40,17 +40,6 @@ jobs:
           if-no-files-found: warn
           retention-days: 30
 
-  # In addition: planted flaws, which need a build of their own.
-  simulate:
-    runs-on: ubuntu-latest
-    container: swift:6.3-bookworm
-    timeout-minutes: 60
-    steps:
-      - uses: actions/checkout@v4
-      - run: scripts/setup
-      - run: scripts/simulate --nodes --seeds 1000
-      - run: scripts/simulate --flaws
-
   # The build of packages and images optimizes more modules, so it can fail where the tests' build does not.
   shipped:
     runs-on: ubuntu-latest

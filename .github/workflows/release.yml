@@ -77,4 +77,4 @@ jobs:
         working-directory: release
         run: |
           sha256sum -- * >../SHA256SUMS
-          gh release create "$GITHUB_REF_NAME" --verify-tag --notes "See docs/reference/releases.md." ./* ../SHA256SUMS
+          gh release create "$GITHUB_REF_NAME" --verify-tag --notes "See CHANGELOG.md." ./* ../SHA256SUMS

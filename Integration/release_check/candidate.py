@@ -1,18 +1,19 @@
 """The commit under test. It has its own clone, so development can continue while the checks run."""
 
-import hashlib
+import contextlib
+import os
 import pathlib
 import shutil
+import signal
 import subprocess
 import sys
 
 from support.paths import ROOT
 
-from .plan import Step
-
 FOLDER = ROOT / ".build" / "check-release"
 CLONE = FOLDER / "candidate"
-REPORT = "Integration/release_check/report.json"
+# These would change which tests run, or on which build, without a trace in the report.
+IGNORED_VARIABLES = ("PYTHONPATH", "PYTEST_ADDOPTS", "OPTIMIZE_ALL", "ONLY_PROGRAMS", "TESTS", "UPDATE_MANUAL")
 
 
 def git(*words: str | pathlib.Path, folder: pathlib.Path = ROOT) -> str:
@@ -27,20 +28,32 @@ def git_in_clone(*words: str) -> str:
 class Candidate:
     def __init__(self, revision: str) -> None:
         self.commit = git("rev-parse", "--verify", "--quiet", "--end-of-options", f"{revision}^{{commit}}")
-        self.listings: dict[tuple[str, ...], str] = {}
 
-    def files(self, inputs: tuple[str, ...]) -> list[str]:
-        """The mode, hash and path of each input file."""
-        included = [path for path in inputs if not path.startswith("!")]
-        excluded = tuple(f"{path[1:]}/" for path in inputs if path.startswith("!"))
-        lines = git("ls-tree", "-r", self.commit, "--", *included).splitlines()
-        return [line for line in lines if not (line.partition("\t")[2] + "/").startswith(excluded)]
-
-    def fingerprint(self, step: Step) -> str:
-        """A hash of the step's command and inputs. Committing the report does not change it."""
-        if step.inputs not in self.listings:
-            self.listings[step.inputs] = "\n".join(self.files((*step.inputs, f"!{REPORT}")))
-        return hashlib.sha256(f"{step.command}\n{self.listings[step.inputs]}".encode()).hexdigest()[:16]
+    def passes(self, command: str, log: pathlib.Path) -> bool:
+        """Runs a check in the clone. One that changes the commit's files has tested something else."""
+        self.check_out()
+        variables = {name: value for name, value in os.environ.items() if name not in IGNORED_VARIABLES}
+        with log.open("w") as output:
+            process = subprocess.Popen(
+                ["bash", "-c", command],
+                cwd=CLONE,
+                env=variables,
+                stdin=subprocess.DEVNULL,
+                stdout=output,
+                stderr=output,
+                process_group=0,
+            )
+            try:
+                process.wait()
+            except KeyboardInterrupt:
+                # As after Ctrl-C, the script removes its clusters and containers.
+                with contextlib.suppress(ProcessLookupError):
+                    os.killpg(process.pid, signal.SIGINT)
+                process.wait()
+                raise
+            if changed := git_in_clone("diff", "--name-only", self.commit):
+                print(f"The check has changed these files:\n{changed}", file=output)
+        return process.returncode == 0 and not changed
 
     def check_out(self) -> None:
         """Discards all changes in the clone, but keeps its builds."""
@@ -57,6 +70,3 @@ class Candidate:
     def reset_clone(self) -> None:
         git_in_clone("checkout", "--quiet", "--force", "--detach", self.commit)
         git_in_clone("clean", "--quiet", "--force", "-d")
-
-    def is_modified(self) -> bool:
-        return bool(git_in_clone("diff", "--name-only", self.commit))

@@ -1,7 +1,6 @@
 """`scripts/check-release` in a small repository. Stand-ins take the place of its checks, which need hours."""
 
 import json
-import re
 import shutil
 import signal
 import subprocess
@@ -32,13 +31,12 @@ def behave(tree, script, text):
 def tree(tmp_path):
     tree = tmp_path / "tree"
     for folder in ("scripts", "Integration/release_check", "Integration/support"):
-        shutil.copytree(ROOT / folder, tree / folder, ignore=shutil.ignore_patterns("report.json"))
+        shutil.copytree(ROOT / folder, tree / folder)
     shutil.copy(ROOT / ".gitignore", tree)
     for script in [tree / "streamsocial", tree / "Integration/run", *(tree / "scripts").iterdir()]:
         if not script.is_dir() and script.name != "check-release":
             script.write_text("#!/bin/sh\n" if script.name == "streamsocial" else STAND_IN)
             script.chmod(0o755)
-    behave(tree, "simulate", "echo coverage is complete")
     subprocess.run(["git", "init", "-q"], cwd=tree, check=True)
     commit(tree, "Package.swift")
     return tree
@@ -67,33 +65,27 @@ def test_a_failure_stops_no_other_check_and_only_it_is_repeated(tree):
     behave(tree, "test-packages", "echo no room; exit 1")
     code, _, text = check(tree)
     (row,) = (line for line in text.splitlines() if "FAILED" in line)
-    assert code == 1 and "packages" in row and "no room" in row
+    assert code == 1 and "packages" in row
+    assert "no room" in (tree / ".build/check-release/packages.log").read_text()
     behave(tree, "test-packages", "")
-    assert check(tree)[:2] == (0, ["test-packages"])
-    assert {row["result"] for row in json.loads(check(tree, "--list", "--output", "json")[2])} == {"passed"}
+    assert check(tree)[:2] == (0, ["setup", "test-packages"])
+    assert all(row["passed"] for row in json.loads(check(tree, "--list", "--output", "json")[2]).values())
 
 
-def test_a_result_holds_only_for_its_options(tree):
-    assert check(tree, "soak", "--soak-minutes", "1")[1] == ["soak"]
-    assert check(tree, "soak")[1] == ["soak"]
-    assert check(tree, "soak")[1] == []
-    assert check(tree, "soak", "--again")[1] == ["soak"]
-    assert check(tree, "soke")[:2] == check(tree, "--commit", "missing")[:2] == (2, [])
-
-
-def test_an_upgrade_holds_only_for_the_programs_that_it_began_with(tree):
-    previous = tree.parent / "previous"
-    previous.mkdir()
-    for content, calls in [("one", ["test-upgrade"]), ("one", []), ("two", ["test-upgrade"])]:
-        (previous / "streamsocial").write_text(content)
-        assert check(tree, "upgrade", "--previous", previous)[:2] == (0, calls)
-    shutil.rmtree(previous)
-    assert check(tree, "upgrade", "--previous", previous)[:2] == (2, [])
+def test_a_result_names_its_commit_and_holds_for_no_other(tree):
+    assert check(tree, "figures", "arm")[0] == 0
+    commit(tree, "fix")
+    assert check(tree, "arm")[:2] == (0, ["test-arm"])
+    report = json.loads(check(tree, "--list", "--output", "json")[2])
+    assert report["figures"]["commit"] != report["arm"]["commit"] and report["power"] is None
+    calls = check(tree)[1]
+    assert "benchmark" in calls and "test-arm" not in calls
+    assert check(tree, "amr")[:2] == check(tree, "--commit", "missing")[:2] == (2, [])
 
 
 def test_a_moved_checkout_gets_a_new_clone(tree):
     assert check(tree, "figures")[0] == 0
-    assert check(tree.rename(tree.parent / "moved"), "figures", "--again")[:2] == (0, ["benchmark"])
+    assert check(tree.rename(tree.parent / "moved"), "figures")[:2] == (0, ["benchmark"])
 
 
 @pytest.mark.parametrize("emptied", ["index.lock", "HEAD.lock", "HEAD"])
@@ -114,96 +106,26 @@ def test_in_a_git_hook_the_staged_changes_stay(tree):
     assert subprocess.check_output(["git", "show", ":Package.swift"], cwd=tree) == b"staged"
 
 
-def test_a_change_repeats_only_the_checks_that_depend_on_it(tree):
-    chosen = ("kubernetes", "fuzz", "seeds-postgres")
-    assert check(tree, *chosen)[0] == 0
-    for path, repeated in [
-        ("deploy/helm/values.yaml", {"test-kubernetes"}),
-        ("Tests/Verification/HostileBytes/Target.swift", {"fuzz"}),
-        ("scripts/flaw-seeds.txt", set()),
-        ("Sources/Platform/Gateway/Route.swift", {"test-kubernetes"}),
-        ("Sources/Verification/Simulator/World.swift", {"simulate"}),
-        ("Sources/Verification/SimulatorTools/Tool.swift", {"test-kubernetes", "simulate"}),
-        ("Sources/Cluster/Log.swift", {"test-kubernetes", "fuzz", "simulate"}),
-    ]:
-        commit(tree, path)
-        assert set(check(tree, *chosen)[1]) == repeated
-
-
-def test_results_survive_a_fresh_clone(tree):
-    assert check(tree, "figures")[:2] == (0, ["benchmark"])
-    commit(tree)
-    subprocess.run(["git", "clone", "-q", tree, tree.parent / "clone"], check=True)
-    assert check(tree.parent / "clone", "figures")[:2] == (0, [])
-
-
 def test_the_candidate_is_frozen(tree):
     (tree / "Package.swift").write_text("later")
     commit(tree)
-    behave(tree, "soak", f"echo edited >{tree}/Package.swift; grep committed Package.swift")
-    assert check(tree, "soak", "--commit", "HEAD~")[0] == 0
-    behave(tree, "soak", "echo edited >Package.swift")
-    code, _, text = check(tree, "soak")
-    assert code == 1 and "code changed" in text
-
-
-def test_slices_resume_and_merge_their_coverage(tree):
-    slices = 'case "$*" in *"--from 1") echo "never reached: kills, splits";; *) {};; esac'
-    behave(tree, "simulate", slices.format("echo no word about coverage"))
-    assert check(tree, "seeds-growth")[:2] == (1, ["simulate"] * 2)
-    behave(tree, "simulate", slices.format("echo 'never reached: moves'"))
-    assert check(tree, "seeds-growth")[:2] == (0, ["simulate"])
-    behave(tree, "simulate", slices.format("echo 'never reached: moves, splits'"))
-    code, _, text = check(tree, "seeds-growth", "--again")
-    assert code == 1 and "never reached: splits" in text
+    behave(tree, "test-arm", f"echo edited >{tree}/Package.swift; grep committed Package.swift")
+    assert check(tree, "arm", "--commit", "HEAD~")[0] == 0
+    behave(tree, "test-arm", "echo edited >Package.swift")
+    assert check(tree, "arm")[0] == 1
 
 
 @pytest.mark.parametrize("interruption", [signal.SIGTERM, signal.SIGHUP])
-def test_seeds_run_beside_the_soak_test_and_an_interrupted_run_continues(tree, interruption):
-    behave(tree, "soak", "while :; do sleep 0.1; done")
-    process = start(tree, "seeds-growth", "soak")
-    report = tree / "Integration/release_check/report.json"
-    until(lambda: report.exists() and json.loads(report.read_text())["checks"]["seeds-growth"] == "passed")
-    assert check(tree, "arm")[0] == 1, "a second run must not share the clone"
+def test_an_interrupted_run_keeps_its_results(tree, interruption):
+    behave(tree, "test-arm", f"touch {tree.parent}/began; while :; do sleep 0.1; done")
+    process = start(tree, "figures", "arm")
+    until((tree.parent / "began").exists)
+    assert check(tree, "figures")[0] == 1, "a second run must not share the clone"
     process.send_signal(interruption)
-    assert "interrupted" in process.communicate()[0] and process.returncode == 130
-    behave(tree, "soak", "")
-    assert check(tree, "seeds-growth", "soak", "--minutes", "0")[:2] == (1, [])
-    assert check(tree, "seeds-growth", "soak")[:2] == (0, ["soak"])
-
-
-def test_every_declared_input_exists():
-    inputs = {path for steps in plan.checks().values() for step in steps for path in step.inputs}
-    assert [path for path in inputs if not (ROOT / path.removeprefix("!")).exists()] == []
-
-
-@pytest.mark.parametrize(
-    ("program", "inputs"),
-    [
-        ("simulate", plan.SIMULATOR),
-        ("hostile-bytes", plan.FUZZER),
-        ("streamsocial", plan.PROGRAMS),
-        ("streamsocial-broker", plan.PROGRAMS),
-        ("streamsocial-platform", plan.PROGRAMS),
-    ],
-)
-def test_the_inputs_include_every_imported_module(program, inputs):
-    patterns = ("Tests/*/*/", "Sources/*/*/", "Sources/Cluster/*/*/")
-    folders = {folder.name: folder for pattern in patterns for folder in ROOT.glob(pattern)}
-    modules = [program]
-    for module in modules:
-        assert any(folders[module].is_relative_to(ROOT / path) for path in inputs), module
-        assert f"!{folders[module].relative_to(ROOT)}" not in inputs
-        code = "\n".join(file.read_text() for file in folders[module].rglob("*.swift"))
-        modules.extend(set(re.findall(r"\bimport (\w+)$", code, re.MULTILINE)) & folders.keys() - set(modules))
-    assert "Wire" in modules
-
-
-def test_no_area_imports_tests_that_are_not_its_inputs():
-    for area in plan.TEST_AREAS:
-        code = "\n".join(file.read_text() for file in (ROOT / "Integration/tests" / area).glob("*.py"))
-        for other in re.findall(r"(?:from|import) tests\.(\w+)", code):
-            assert f"!Integration/tests/{other}" not in plan.area_inputs(area)
+    process.communicate()
+    assert process.returncode == 130
+    report = json.loads(check(tree, "--list", "--output", "json")[2])
+    assert report["figures"]["passed"] and report["arm"] is None
 
 
 def test_the_long_tests_of_every_area_run_in_ci_or_in_the_release_check():

@@ -4,8 +4,7 @@ import Primitives
 import Simulator
 
 /// The part of the work that one process does. It prints its results as lines for the process that started it: `seed N`
-/// before each history, `broken …`, `stale …` or `found …`, `new …` with a line for `FlawSeeds`, and at the end
-/// `count N NAME`.
+/// before each history, `broken …` or `found …`, and at the end `count N NAME`.
 struct Share {
   var number: Int
   var of: Int
@@ -40,13 +39,11 @@ struct Share {
   }
 
   /// Whether a seed finds the flaw: it must break one of the promises that this rule protects, and no other promise
-  /// before that. With the rule in force, the same history must break none. The remembered seed is tried first.
+  /// before that. With the rule in force, the same history must break none.
   static func find<Simulation: SeededSimulation>(
-    _ flaw: SimulatedFlaw<Simulation.World>, of _: Simulation.Type, in seeds: Range<UInt64>, remembered: FlawSeeds
+    _ flaw: SimulatedFlaw<Simulation.World>, of _: Simulation.Type, in seeds: Range<UInt64>
   ) -> Bool {
-    let key = Simulation.key(ofFlaw: flaw.name)
-    let first = remembered[key].map { [$0] } ?? []
-    for seed in [AnySequence(first), AnySequence(seeds.lazy.filter { !first.contains($0) })].joined() {
+    for seed in seeds {
       var simulation = Simulation(seed: seed)
       flaw.change(&simulation.world)
       var flawed = simulation
@@ -55,10 +52,7 @@ struct Share {
       Self.plant(flaw.name)
       let found = flawed.run().violation
       Self.plant("")
-      guard let violation = found else {
-        if first == [seed] { Terminal.print("stale \(flaw.name): seed \(seed) no longer finds it, so a search begins") }
-        continue
-      }
+      guard let violation = found else { continue }
       if let other = simulation.run().violation {
         Terminal.print("broken \(flaw.name): seed \(seed) breaks a promise without the flaw, too: \(other)")
         return false
@@ -68,7 +62,6 @@ struct Share {
         return false
       }
       Terminal.print("found \(flaw.name): \(Simulation.self), seed \(seed): \(violation)")
-      if seed != remembered[key] { Terminal.print("new \(seed) \(key)") }
       return true
     }
     Terminal.print("broken \(flaw.name): not found with \(seeds.count) seeds")
@@ -94,9 +87,7 @@ struct Share {
 
   /// Runs this program once with each list of arguments, `jobs` at a time, and adds up the results. `judge` gets the
   /// sums, and returns a failure.
-  static func runAll(
-    _ tasks: [[String]], jobs: Int, judge: ([String: Int]) -> String?, onNewSeed: (String) throws -> Void
-  ) rethrows -> ExitCode {
+  static func runAll(_ tasks: [[String]], jobs: Int, judge: ([String: Int]) -> String?) -> ExitCode {
     let began = time(nil)
     var progress = Progress(since: began)
     var waiting = tasks[...]
@@ -120,8 +111,7 @@ struct Share {
         worker.seed = text
         progress.countHistory()
       case "count": add(text, to: &total)
-      case "new": try onNewSeed(text)
-      case "found", "stale": Terminal.print(text)
+      case "found": Terminal.print(text)
       default:
         worker.failure = text
         Terminal.print(text)

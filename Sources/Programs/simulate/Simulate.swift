@@ -34,9 +34,6 @@ struct Simulate {
   static let troubles = Option<String>.text(
     "troubles-of", "NAME", help: "Run with the faults that make this flaw matter, but break no rule")
   static let flaws = Option<Bool>.flag("flaws", help: "Break one rule after the other; the simulations must find each")
-  static let renew = Option<Bool>.flag("renew", help: "With --flaws: remember the seeds that had to be searched")
-  static let seedFile = Option<String>.text(
-    "flaw-seeds", "FILE", help: "The seed to try first for each flaw (default: scripts/flaw-seeds.txt)")
   static let jobs = Option<Int>.integer(
     "jobs", in: 1...256, default: max(1, sysconf(Int32(_SC_NPROCESSORS_ONLN))), showsDefault: false,
     help: "Number of processes; by default one for each processor")
@@ -50,7 +47,7 @@ struct Simulate {
     discussion: "Exit code 11: a promise was broken, or the simulation did not find a rule that was broken on purpose.",
     options: [
       seeds.spec, from.spec, seed.spec, trace.spec, complete.spec, world.spec, nodes.spec, quorum.spec, consumers.spec, database.spec, growth.spec, flaw.spec, flaws.spec, troubles.spec,
-      regions.spec, erasure.spec, bucket.spec, power.spec, corruption.spec, renew.spec, seedFile.spec, jobs.spec, share.spec, shares.spec,
+      regions.spec, erasure.spec, bucket.spec, power.spec, corruption.spec, jobs.spec, share.spec, shares.spec,
     ],
     examples: [
       Example("simulate --seeds 1000", "a thousand histories"),
@@ -59,7 +56,6 @@ struct Simulate {
       Example("simulate --consumers --seeds 1000", "a thousand histories of the platform's consumers"),
       Example("simulate --growth --seeds 200", "two hundred histories of a cluster that grows and shrinks"),
       Example("simulate --flaws", "checks that the simulations find all planted flaws"),
-      Example("simulate --flaws --renew", "the same, and remembers the seed that finds each"),
       Example("simulate --flaws --nodes", "only the flaws of one simulation"),
     ],
     run: run)
@@ -105,10 +101,9 @@ struct Simulate {
       throw UsageError(
         "use only one of --world, --nodes, --quorum, --consumers, --postgres, --erasure, --growth, --power, --corruption, --regions and --bucket")
     }
-    if arguments[renew], !arguments[flaws] { throw UsageError("--renew needs --flaws") }
     if arguments[flaws] || arguments.has(flaw), !Share.canPlant { throw Unbuilt() }
     if arguments[flaws], !arguments.has(seed), !arguments.has(flaw) {
-      return try findFlaws(of: flags.isEmpty ? simulations : [chosen], arguments)
+      return findFlaws(of: flags.isEmpty ? simulations : [chosen], arguments)
     }
     return try run(chosen.type, flags, arguments)
   }
@@ -120,7 +115,7 @@ struct Simulate {
     let (range, share) = (seedRange(arguments), Share(number: arguments[Self.share], of: arguments[shares]))
     if arguments.has(flaw) {
       let flaw = try named(arguments[flaw], in: Simulation.self)
-      let isFound = Share.find(flaw, of: Simulation.self, in: range, remembered: try flawSeeds(arguments))
+      let isFound = Share.find(flaw, of: Simulation.self, in: range)
       return isFound ? .success : .invariantViolated
     }
     let troubled = arguments.has(troubles) ? try named(arguments[troubles], in: Simulation.self) : nil
@@ -135,31 +130,14 @@ struct Simulate {
       if coverage.gaps.isEmpty { Terminal.print("coverage is complete") }
       guard arguments[complete], !coverage.gaps.isEmpty else { return nil }
       return "never reached: \(coverage.gaps.count). Run more seeds, make them likelier, or exclude a pair with a reason"
-    } onNewSeed: { _ in
     }
   }
 
   /// Each flaw gets a process of its own, so one that crashes its process does not end the search for the others.
-  private static func findFlaws(of chosen: [Choice], _ arguments: Arguments) throws -> ExitCode {
-    var remembered = try flawSeeds(arguments)
-    if arguments[renew] {
-      remembered.forgetFlaws(notIn: simulations.map(\.type))
-      try remembered.save()
-    }
-    let options = options(for: seedRange(arguments)) + ["--flaw-seeds", remembered.path]
+  private static func findFlaws(of chosen: [Choice], _ arguments: Arguments) -> ExitCode {
+    let options = options(for: seedRange(arguments))
     let tasks = chosen.flatMap { flags, type in type.flawNames.map { flags + ["--flaw", $0] + options } }
-    var searched = 0
-    let code = try Share.runAll(tasks, jobs: arguments[jobs], judge: { _ in nil }) { line in
-      searched += 1
-      try remembered.add(line)
-      // After each flaw, so that an interrupted search keeps the seeds that it has printed.
-      if arguments[renew] { try remembered.save() }
-    }
-    if searched > 0 {
-      let advice = arguments[renew] ? "\(remembered.path) has their seeds now" : "Add --renew to remember their seeds"
-      Terminal.print("Flaws that needed a search: \(searched). \(advice).")
-    }
-    return code
+    return Share.runAll(tasks, jobs: arguments[jobs]) { _ in nil }
   }
 
   private static func seedRange(_ arguments: Arguments) -> Range<UInt64> {
@@ -171,10 +149,6 @@ struct Simulate {
 
   private static func options(for range: Range<UInt64>) -> [String] {
     ["--from", "\(range.lowerBound)", "--seeds", "\(range.count)"]
-  }
-
-  private static func flawSeeds(_ arguments: Arguments) throws -> FlawSeeds {
-    try FlawSeeds(path: arguments.has(seedFile) ? arguments[seedFile] : "scripts/flaw-seeds.txt")
   }
 
   private struct Unbuilt: Error, CustomStringConvertible {
@@ -211,6 +185,10 @@ struct Simulate {
     Terminal.print("seed \(outcome.seed): \(outcome.violation ?? "all promises were kept"), trace \(outcome.traceHash)")
     return outcome.violation == nil ? .success : .invariantViolated
   }
+}
+
+extension FlawedSimulation {
+  fileprivate static var flawNames: [String] { flaws.map(\.name) }
 }
 
 extension SimulationCounters {

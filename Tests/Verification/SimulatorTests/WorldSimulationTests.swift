@@ -6,7 +6,7 @@ private let batch = SimulationBatch<WorldSimulation>(
   reaches: ["nodes.transactionsCommitted", "bucket.offloads", "rights.refusedWrites"])
 
 /// Goal: no mix of features, accidents and an operator's actions breaks a promise. Method: random histories.
-/// `scripts/check-release` runs enough of them to reach every pair.
+/// `scripts/search-bugs seeds` runs enough of them to reach every pair.
 @Test func featuresKeepTheirPromisesTogether() { batch.keepsItsPromises() }
 
 @Test func aGrownClusterIsRestoredWithAllItsNodes() {
