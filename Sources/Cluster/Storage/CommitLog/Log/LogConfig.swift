@@ -57,9 +57,9 @@ public struct LogConfig: Equatable, Sendable {
   /// `producer.id.expiration.ms`, a broker setting.
   public var producerIDExpirationMs: Int64 = 0
 
-  /// The defaults.
+  /// For a log that serves no topic, such as the metadata log: the defaults, but its owner decides when to fsync.
   public init() { self = Self.standard }
-  private static let standard = LogConfig(SettingSources())
+  private static let standard = LogConfig(SettingSources(file: [Setting.logFlushIntervalMessages.name: "\(Int64.max)"]))
 
   /// The settings of topics that have no values of their own.
   public init(_ sources: SettingSources) {
