@@ -30,6 +30,7 @@ listener.security.protocol.map=PLAINTEXT:PLAINTEXT,CONTROLLER:PLAINTEXT
 log.dirs={data}
 default.replication.factor=3
 min.insync.replicas=2
+log.flush.interval.messages=9223372036854775807
 """
 CLUSTER = "zs_OPuowQV646xy5vBa1wg"
 # With its defaults, Apache Kafka alone needs 9 s to notice a dead broker.

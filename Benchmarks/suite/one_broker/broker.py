@@ -59,6 +59,7 @@ class Broker:
             f"controller.quorum.voters=1@{controller}",
             f"log.dirs={folder / 'data'}",
             f"ssl.keystore.location={keystore}",
+            f"{SYNC_SETTING}={SYNC_VALUES[False]}",
         ]
         folder.mkdir()
         file = folder / "server.properties"

@@ -110,10 +110,10 @@ def test_brokers_sync_unless_the_owner_has_chosen_otherwise():
         lines = render(EVERYTHING, *values)["ConfigMap", "kafka"]["data"]["server.properties"].splitlines()
         return [line for line in lines if line.startswith("log.flush.")]
 
-    assert flush_lines() == flush_lines("brokers.sync=null") == ["log.flush.interval.messages=1"]
-    assert flush_lines("brokers.sync=false") == []
-    assert "log.flush.interval.messages=1" in flush_lines(r"brokers.settings.log\.flush\.interval\.message=1")
-    assert flush_lines(r"brokers.settings.log\.flush\.interval\.ms=500") == ["log.flush.interval.ms=500"]
+    assert flush_lines() == flush_lines("brokers.sync=null") == []
+    assert flush_lines("brokers.sync=false") == [f"log.flush.interval.messages={2**63 - 1}"]
+    own = r"brokers.settings.log\.flush\.interval\.messages=5"
+    assert flush_lines("brokers.sync=false", own) == ["log.flush.interval.messages=5"]
 
 
 def test_settings_keep_their_values():

@@ -231,7 +231,7 @@ def test_up_remembers_whether_to_sync_and_a_joining_node_follows(scratch: pathli
         assert flush_lines(cluster.directory / "broker-1") == [SYNCS]
         ok(PROGRAM, "join", cluster.bootstrap, "--no-start", "--port", port, "--data-dir", scratch / "joined")
         assert flush_lines(scratch / "joined") == [SYNCS]
-        assert start_with("--broker-property", "log.flush.interval.ms=500") == ["log.flush.interval.ms=500"]
-        assert start_with("--no-sync") == start_with() == []
+        assert start_with("--broker-property", "log.flush.interval.messages=5") == ["log.flush.interval.messages=5"]
+        assert start_with("--no-sync") == start_with() == [f"log.flush.interval.messages={2**63 - 1}"]
         assert start_with("--sync") == start_with() == [SYNCS]
         assert "not both" in run(PROGRAM, "up", "--sync", "--no-sync", "--data-dir", cluster.directory).error

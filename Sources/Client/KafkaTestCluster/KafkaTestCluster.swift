@@ -66,7 +66,7 @@ public actor KafkaTestCluster {
       "default.replication.factor": "\(copies)", "offsets.topic.replication.factor": "\(copies)",
       "min.insync.replicas": "\(max(1, copies - 1))", "offsets.topic.num.partitions": "3", "log.level": "info",
       "transaction.state.log.replication.factor": "\(copies)", "transaction.state.log.num.partitions": "3",
-      "transaction.state.log.min.isr": "\(max(1, copies - 1))",
+      "transaction.state.log.min.isr": "\(max(1, copies - 1))", "log.flush.interval.messages": "\(Int64.max)",
     ]
     self.settings = standard.merging(settings) { $1 }
     self.log = log

@@ -14,11 +14,8 @@ public struct SyncChoice: Sendable {
     try LocalFiles.write("The brokers acknowledge records before they are on disk. `up --sync` ends that.\n", to: file)
   }
 
-  static let property = BrokerProperty("log.flush.interval.messages", "1")
-
-  /// The line for `server.properties`. There is none if the owner has given a rule of their own.
-  static func properties(_ options: ClusterOptions) -> [BrokerProperty] {
-    let hasOwnRule = options.brokerProperties.contains { [property.name, "log.flush.interval.ms"].contains($0.name) }
-    return options.syncs && !hasOwnRule ? [property] : []
+  /// The line for `server.properties`. It is stated either way, because Apache Kafka's default is the opposite of ours.
+  static func property(syncs: Bool) -> BrokerProperty {
+    BrokerProperty("log.flush.interval.messages", syncs ? "1" : "\(Int64.max)")
   }
 }

@@ -163,8 +163,7 @@ extension Setting {
   public static let logCleanerMinCompactionLagMs = Setting(
     "log.cleaner.min.compaction.lag.ms", .long(from: 0), "0", .anyTime)
   public static let logCleanupPolicy = Setting("log.cleanup.policy", .cleanupPolicies, "delete", .anyTime)
-  public static let logFlushIntervalMessages = Setting(
-    "log.flush.interval.messages", .long(from: 1), "9223372036854775807", .anyTime)
+  public static let logFlushIntervalMessages = Setting("log.flush.interval.messages", .long(from: 1), "1", .anyTime)
   public static let logFlushIntervalMs = Setting("log.flush.interval.ms", .anyLong, nil, .anyTime)
   public static let logIndexIntervalBytes = Setting("log.index.interval.bytes", .int(from: 0), "4096", .anyTime)
   public static let logIndexSizeMaxBytes = Setting("log.index.size.max.bytes", .int(from: 4), "10485760", .anyTime)

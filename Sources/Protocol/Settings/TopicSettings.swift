@@ -7,8 +7,7 @@ public enum TopicSettings {
   public static let compressionType = topic("compression.type", .codecs, "producer", .compressionType)
   public static let deleteRetentionMs = topic(
     "delete.retention.ms", .long(from: 0), "86400000", .logCleanerDeleteRetentionMs)
-  public static let flushMessages = topic(
-    "flush.messages", .long(from: 1), "9223372036854775807", .logFlushIntervalMessages)
+  public static let flushMessages = topic("flush.messages", .long(from: 1), "1", .logFlushIntervalMessages)
   public static let flushMs = topic("flush.ms", .long(from: 0), "9223372036854775807", .logFlushIntervalMs)
   public static let indexIntervalBytes = topic("index.interval.bytes", .int(from: 0), "4096", .logIndexIntervalBytes)
   public static let maxCompactionLagMs = topic(

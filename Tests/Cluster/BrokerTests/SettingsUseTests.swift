@@ -72,6 +72,13 @@ private func configuration(_ lines: String...) throws -> BrokerConfiguration {
     #expect(own.log.retentionMs == 3_600_000)
   }
 
+  @Test(arguments: ["", "log.flush.interval.message=1", "log.flush.interval.messages=0", "log.flush.interval.ms=500"])
+  func topicsFsyncEachAppendUnlessThatIsTurnedOff(_ line: String) throws {
+    let defaults = TopicConfiguration(try configuration(line).sources)
+    #expect(defaults.log.syncsEachAppend)
+    #expect(!defaults.with(["flush.messages": "\(Int64.max)"]).log.syncsEachAppend)
+  }
+
   @Test func aLogsDefaultsAreKafkas() {
     let log = LogConfig()
     #expect(log.segmentBytes == 1 << 30 && log.retentionMs == 604_800_000 && log.retentionBytes == -1)

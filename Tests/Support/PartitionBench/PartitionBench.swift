@@ -30,7 +30,8 @@ package final class PartitionBench {
       directory: LogDirectory(path: "logs", fileSystem: process.files), files: process.files, nodeID: BrokerID(1),
       configuration: SettingSources(), wasCleanShutdown: false, random: RandomSource(seed: 1), log: log)
     try storage.load(wallClock: process.data.wallClock)
-    let cluster = ClusterView(nodeID: BrokerID(1), incarnation: UUID128(high: 1, low: 1), file: [:])
+    let withoutFsync = ["log.flush.interval.messages": "\(Int64.max)"]
+    let cluster = ClusterView(nodeID: BrokerID(1), incarnation: UUID128(high: 1, low: 1), file: withoutFsync)
     partitions = HostedPartitions(
       DataLoop(process.data, cluster, storage, log: log),
       BrokerNetwork(listener: "PLAINTEXT", security: PeerSecurity(), controller: controller, leaders: controller))

@@ -25,7 +25,7 @@ brokers:
   # So many of the first brokers are also the voters. It cannot be changed later.
   controllers: 3
   # Syncs a record to disk before it is acknowledged. If false, a power cut of all its copies can lose it.
-  # A log.flush.interval.* in `settings` takes the place of this.
+  # log.flush.interval.messages in `settings` overrides it.
   sync: true
   # Further lines for server.properties, such as `log.retention.hours: 24`.
   settings: {}

@@ -3,8 +3,8 @@ import Journaling
 import Primitives
 import Replication
 
-/// Syncs the partitions' logs on other threads while the broker runs. As in Kafka, full segments are always synced, and
-/// active ones only for topics that ask for it.
+/// Syncs the partitions' logs on other threads while the broker runs. Full segments are always synced, and active ones
+/// as their topics' settings demand.
 ///
 /// - A full segment: its sync moves the recovery point to the start of the next segment. So after a kill only the
 ///   active segment is scanned.

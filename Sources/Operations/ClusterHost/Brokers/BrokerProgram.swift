@@ -30,7 +30,7 @@ struct BrokerProgram: ManagedProgram {
     let directory = options.directory(of: id)
     try LocalFiles.makeDirectory("\(directory)/data")
     let properties =
-      CommonProperties.of(id, options) + SyncChoice.properties(options)
+      CommonProperties.of(id, options) + [SyncChoice.property(syncs: options.syncs)]
       + launcher.properties(of: id, clusterID: clusterID, options)
       + (try security?.properties(of: id, options) ?? []) + options.brokerProperties
     let header = LastStart.header(generation: options.optionsGeneration)

@@ -55,9 +55,7 @@ struct LastStart {
     if ClusterSecurity.isUsed(in: cluster.dataDirectory) {
       generated += ClusterSecurity(directory: cluster.dataDirectory).properties(of: node, cluster, password: "")
     }
-    if file["log.flush.interval.ms"] == nil, SyncChoice(in: cluster.dataDirectory).syncs {
-      generated.append(SyncChoice.property)
-    }
+    generated.append(SyncChoice.property(syncs: SyncChoice(in: cluster.dataDirectory).syncs))
     return lines.brokerProperties.filter { !generated.contains($0) && !Self.followsCluster($0) }.map { .init($0) }
   }
 

@@ -17,7 +17,7 @@ extension UpOptions {
     case GatewayAccess.visitors.spec.name:
       return typed[tokens] == "optional"
     default:
-      return saved.name.hasPrefix("log.flush.interval.") && (typed[SharedOptions.sync] || typed[SharedOptions.noSync])
+      return saved.name == "log.flush.interval.messages" && (typed[SharedOptions.sync] || typed[SharedOptions.noSync])
     }
   }
 

@@ -89,6 +89,9 @@ package final class NodeCluster {
     let name = hosts[index].name
     var lines = settings.split(separator: "\n").map(String.init) + ownSettings[index, default: []]
     if nodesWithoutBucket.contains(index) { lines.removeAll { $0.contains("remote.") } }
+    // A scenario states that it wants fsync, so that the others also explore the loss of unsynced records.
+    let fsync = "log.flush.interval.messages="
+    if !lines.contains(where: { $0.hasPrefix(fsync) }) { lines.append("\(fsync)\(Int64.max)") }
     let listeners = [("broker", "PLAINTEXT://\(name):9092"), ("controller", "CONTROLLER://\(name):9093")]
     let servers = roles.indices.filter { roles[$0] != "broker" }.map { "\(hosts[$0].name):9093" }
     let founders = founder.isSingle ? 1 : Self.nodeCount

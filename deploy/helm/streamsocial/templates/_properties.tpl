@@ -32,13 +32,8 @@ controller.quorum.voters=
 listener.security.protocol.map=CLIENTS:{{ $protocol }},EXTERNAL:{{ $protocol }},NODES:{{ $protocol }},CONTROLLER:{{ $protocol }}
 inter.broker.listener.name=NODES
 streamsocial.metrics.listener=0.0.0.0:9404
-{{- /* After `helm upgrade --reuse-values`, the value may be missing. */}}
-{{- $syncs := ne (toString .Values.brokers.sync) "false" }}
-{{- range $name, $_ := .Values.brokers.settings }}
-{{- if has $name (list "log.flush.interval.messages" "log.flush.interval.ms") }}{{ $syncs = false }}{{ end }}
-{{- end }}
-{{- if $syncs }}
-log.flush.interval.messages=1
+{{- if and (eq (toString .Values.brokers.sync) "false") (not (hasKey .Values.brokers.settings "log.flush.interval.messages")) }}
+log.flush.interval.messages=9223372036854775807
 {{- end }}
 {{- if .Values.tls.secretName }}
 ssl.keystore.location=/etc/streamsocial/tls
