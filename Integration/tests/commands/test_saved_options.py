@@ -63,7 +63,19 @@ def test_broker_properties_stay_until_they_are_changed_or_removed(start_cluster)
     assert "removed  num.partitions=7" in restart(cluster, "--unset", "num.partitions")
     assert "num.partitions" not in restart(cluster, "--unset", "num.partitions")
     assert {FOREVER, "num.partitions=3"} <= set(settings(cluster))
-    assert f"removed  {FOREVER}" in restart(cluster, "--unset", "log.retention.hours")
+
+
+def test_the_broker_refuses_to_start_without_a_protective_setting(start_cluster):
+    cluster = start_cluster(brokers=1, properties=[FOREVER])
+    default = "log.retention.ms=604800000"
+    for words in (["--unset", "log.retention.hours"], ["--reset-options", *cluster.options]):
+        said = restart(cluster, *words, code=1)
+        assert f"{FOREVER} is missing" in said and default in said and "not saved" in said
+    file = cluster.directory / "options.json"
+    file.write_text(file.read_text().replace('"log.retention.ms"', '"log.retention.bytes"'))
+    assert f"{FOREVER} is missing" in restart(cluster, code=1)
+    restart(cluster, *properties(default))
+    assert f"removed  {default}" in restart(cluster, "--unset", "log.retention.hours")
 
 
 @pytest.mark.long
@@ -87,34 +99,29 @@ def test_saved_secrets_are_in_no_message_and_no_command_line(start_cluster, port
     assert {stat.S_IMODE(file.stat().st_mode) for file in cluster.directory.glob("options.json*")} == {0o600}
 
 
-def test_only_the_users_properties_are_recovered_from_a_moved_secure_cluster(start_cluster):
+def test_only_the_users_properties_are_recovered_from_a_release_that_saved_none(start_cluster):
     own = [FOREVER, "num.partitions=5", "super.users=User:admin;User:CN=node-1;User:ada"]
     cluster = start_cluster(brokers=1, properties=own, options=["--secure", "--racks", 1], sync=True)
     cluster.down()
     cluster.directory = cluster.directory.rename(cluster.directory.with_name("moved"))
-    for file in cluster.directory.glob("options.json*"):
-        file.unlink()
-    said = restart(cluster, *cluster.options, "--unset", "lost-options")
+    (cluster.directory / "options.json").unlink()
+    (cluster.directory / "broker-1" / "server.properties").write_text("\n".join(settings(cluster)[1:]))
+    said = restart(cluster, *cluster.options)
     assert [line.split()[1] for line in said.splitlines() if line.startswith("  kept")] == own
 
 
-def test_stale_or_deleted_options_are_never_applied_silently(start_cluster):
-    cluster = start_cluster(brokers=1, properties=["log.retention.ms=1000000"], options=["--tokens", "always"])
-    files = sorted(cluster.directory.glob("options.json*"))
-    stale = files[0].read_text()
-    restart(cluster, *properties(FOREVER))
-    for file in files:
-        file.write_text(stale)
-        assert f"kept     {FOREVER}" in restart(cluster)
-
-    accept = [*cluster.options, "--unset", "lost-options"]
-    for lose in (lambda file: file.write_text(stale), pathlib.Path.unlink):
-        for file in files:
-            lose(file)
-        assert "--unset lost-options" in restart(cluster, *cluster.options, code=1)
-        assert "not saved" in restart(cluster, *accept, *properties("num.partitions=many"), code=1)
-        assert "--unset lost-options" in restart(cluster, *cluster.options, code=1)
-        assert f"kept     {FOREVER}" in restart(cluster, *accept)
+def test_the_options_file_can_be_edited_but_not_lost(start_cluster):
+    cluster = start_cluster(brokers=1, options=["--tokens", "always"])
+    cluster.down()
+    file = cluster.directory / "options.json"
+    text = file.read_text()
+    file.write_text(text.replace('"tokens"', '"token"'))
+    assert "unknown option “token”" in restart(cluster, code=1)
+    file.write_text(text.replace('"always"', '"optional"'))
+    assert "kept     --tokens optional" in restart(cluster)
+    file.unlink()
+    assert "--reset-options" in restart(cluster, *cluster.options, code=1)
+    restart(cluster, *cluster.options, "--reset-options")
     assert "kept     --tokens always" in restart(cluster)
 
 
@@ -245,8 +252,8 @@ def test_data_without_any_record_of_its_options_does_not_start_with_the_defaults
     assert "chown" in restart(cluster, code=1)
     for file in [*files, cluster.directory / "broker-1" / "server.properties"]:
         file.unlink()
-    assert "No broker property was recovered" in restart(cluster, *cluster.options, code=1)
-    restart(cluster, *cluster.options, *properties(FOREVER), "--unset", "lost-options")
+    assert "saved options is missing" in restart(cluster, *cluster.options, code=1)
+    restart(cluster, *cluster.options, *properties(FOREVER), "--reset-options")
     assert FOREVER in settings(cluster)
 
 

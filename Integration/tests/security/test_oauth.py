@@ -438,6 +438,7 @@ def test_nodes_log_in_to_each_other(provider, tmp_path):
         "listener.security.protocol.map=CLIENTS:SASL_PLAINTEXT,NODES:PLAINTEXT,CONTROLLER:SASL_PLAINTEXT",
         "sasl.mechanism.controller.protocol=OAUTHBEARER",
         f"sasl.oauthbearer.jwks.endpoint.url={provider.url}/keys",
+        "sasl.oauthbearer.expected.issuer=",
         f"sasl.oauthbearer.token.endpoint.url={provider.url}/token",
         "sasl.oauthbearer.client.credentials.client.id=admin",
         "sasl.oauthbearer.client.credentials.client.secret=admin-secret",

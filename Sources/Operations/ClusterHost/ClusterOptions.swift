@@ -34,8 +34,6 @@ public struct ClusterOptions: Sendable, Equatable {
   /// Replaces the directory's saved options when the cluster starts. Nil keeps them. The saved broker properties apply
   /// before `brokerProperties`.
   package var savedOptions: SavedOptions?
-  /// The generation of the `OptionsFile` that the nodes start with.
-  var optionsGeneration = 0
   /// The brokers' addresses, only for `external`.
   public var bootstrapServers: String = ""
 

@@ -78,8 +78,8 @@ public final class LocalCluster: LocalService {
     let firstStart = FirstStart(of: options)
     try firstStart.begin()
     try firstStart.requireData()
-    let previous = try OptionsFile(of: options).read()
-    let saved = options.savedOptions ?? previous
+    let saved = options.savedOptions ?? SavedOptions()
+    let previous = (try? OptionsFile(of: options).read()) ?? saved
     // Saved first, so that no record is acknowledged under settings that a crash would lose.
     try save(saved)
     state.withLock { $0.lock = lock }
@@ -93,10 +93,7 @@ public final class LocalCluster: LocalService {
     }
   }
 
-  private func save(_ saved: SavedOptions) throws(ClusterError) {
-    let generation = try OptionsFile(of: options).write(saved)
-    layout.withLock { $0.optionsGeneration = generation }
-  }
+  private func save(_ saved: SavedOptions) throws(ClusterError) { try OptionsFile(of: options).write(saved) }
 
   /// Keeps an invalid option from breaking the next start, and the commands that read `server.properties`.
   private func rollBack(to previous: SavedOptions) async {

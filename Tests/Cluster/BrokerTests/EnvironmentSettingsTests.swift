@@ -15,10 +15,26 @@ private func settings(_ variables: [String: String], file: String = "") throws -
 @Suite struct EnvironmentSettingsTests {
   @Test func withoutVariablesItIsASingleNode() throws {
     let configuration = try settings([:])
-    #expect(configuration.clientListeners == [Endpoint(name: "PLAINTEXT", host: "", port: 9092)])
+    #expect(configuration.clientListeners == [Endpoint(name: "PLAINTEXT", host: "127.0.0.1", port: 9092)])
+    #expect(configuration.warnings.contains { $0.contains("KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092") })
     #expect(configuration.advertisedListeners == [Endpoint(name: "PLAINTEXT", host: "localhost", port: 9092)])
     #expect(configuration.controllerListener.isLoopback && configuration.voters.count == 1)
     #expect(configuration.logDirectory == "/var/lib/streamsocial")
+  }
+
+  @Test func noListenerIsOpenToTheNetworkUnlessOneIsNamed() throws {
+    let configuration = try settings(["KAFKA_NODE_ID": "1", "KAFKA_CONTROLLER_QUORUM_VOTERS": "1@localhost:9093"])
+    #expect(configuration.clientListeners.allSatisfy { $0.isLoopback } && configuration.controllerListener.isLoopback)
+  }
+
+  @Test(arguments: [
+    ["KAFKA_SSL_CLIENT_AUTH": "required"], ["KAFKA_LISTENER_NAME_SSL_SSL_CLIENT_AUTH": "none"],
+    ["KAFKA_AUTHORIZER_CLASS_NAME": ""],
+  ])
+  func tlsAloneDoesNotOpenAListenerToEverybody(_ choice: [String: String]) {
+    let variables = ["KAFKA_ADVERTISED_LISTENERS": "SSL://kafka:9092"]
+    #expect(refusal { try settings(variables) }.hasSuffix("listener.name.ssl.ssl.client.auth=none"))
+    #expect(refusal { try settings(variables.merging(choice) { $1 }) } == "")
   }
 
   @Test func underscoresStandForDotsUnderscoresAndHyphens() throws {

@@ -13,6 +13,13 @@ private let secure = """
 
 /// A node does not start on a line that it cannot honour, if a guess could delete data, open access or misdirect.
 @Suite struct HarmfulGuessTests {
+  @Test(arguments: ["", "https://login.example"])
+  func tokensNeedAStatedIssuer(_ issuer: String) {
+    let tokens = "\(secure)\nsasl.enabled.mechanisms=OAUTHBEARER\nsasl.oauthbearer.jwks.endpoint.url=file:/keys"
+    #expect(refusal { try nodeSettings(tokens) }.contains("every issuer"))
+    #expect(refusal { try nodeSettings("\(tokens)\nsasl.oauthbearer.expected.issuer=\(issuer)") } == "")
+  }
+
   @Test(arguments: [
     "log.retention.hours=0", "log.retention.minutes=0", "log.retention.ms=0", "log.retention.ms=7d",
     "log.retention.hours=99999999999", "log.retention.check.interval.ms=-1", "log.cleanup.policy=Compact,delete",

@@ -24,28 +24,39 @@ private func cluster(in directory: TemporaryDirectory) throws -> ClusterOptions 
   #expect(saved == properties("log.retention.bytes=5", "log.retention.hours=-1"))
 }
 
-@Test func savedOptionsSurviveCorruptionOfOneFile() throws {
+@Test func savedOptionsCanBeEdited() throws {
   let directory = try TemporaryDirectory()
   let file = OptionsFile(of: try cluster(in: directory))
-  let saved = properties("log.retention.hours=900", #"odd=\u00e4 "\n\\"#)
-  try file.write(saved)
-  let corrupt = try directory.text("options.json").replacing(#""900""#, with: #""100""#)
-  try LocalFiles.write(corrupt, to: "\(directory.path)/options.json")
-  #expect(try file.read() == saved)
-  try LocalFiles.write("", to: "\(directory.path)/options.json.copy")
-  #expect(throws: ClusterError.self) { try file.read() }
+  let odd = #"odd=\u00e4 "\n\\"#
+  try file.write(properties("log.retention.hours=900", odd))
+  try LocalFiles.write(try directory.text("options.json").replacing(#""900""#, with: #""100""#), to: file.path)
+  #expect(try file.read() == properties("log.retention.hours=100", odd))
 }
 
-@Test(arguments: ["options.json", "options.json.copy"])
-func savedOptionsComeFromTheNewerFile(stale: String) throws {
+@Test(arguments: [
+  "", "{}", #"{"options": [{"option": "tokens", "valeu": "always"}]}"#,
+  #"{"options": [{"option": "broker-property", "key": "log.retention.ms", "value": -1}]}"#,
+  #"{"options": [{"option": "broker-property", "value": "log.retention.ms=-1"}]}"#,
+])
+func savedOptionsThatAreMalformedAreRefused(text: String) throws {
   let directory = try TemporaryDirectory()
   let file = OptionsFile(of: try cluster(in: directory))
-  try file.write(properties("log.retention.ms=1000"))
-  let old = try directory.text(stale)
-  let generation = try file.write(properties("log.retention.ms=-1"))
-  try LocalFiles.write(old, to: "\(directory.path)/\(stale)")
-  #expect(try file.read() == properties("log.retention.ms=-1"))
-  #expect(try file.write(file.read()) == generation)
+  try LocalFiles.write(text, to: file.path)
+  #expect(throws: ClusterError.self) { try file.read() }
+  withExtendedLifetime(directory) {}
+}
+
+@Test func savedOptionsWithAChecksumAreMigrated() throws {
+  let directory = try TemporaryDirectory()
+  let file = OptionsFile(of: try cluster(in: directory))
+  let text = """
+    {"checksum": "1f", "content": {"directory": "/old", "generation": 3, "options": [\
+    {"option": "erase", "key": null, "value": null}]}}
+    """
+  for path in [file.path, file.path + ".copy"] { try LocalFiles.write(text, to: path) }
+  try file.write(file.read())
+  #expect(try file.read() == SavedOptions([.init("erase")]))
+  #expect(LocalFiles.names(in: directory.path) == ["options.json"])
 }
 
 @Test func savedOptionsFollowACopiedDirectory() throws {

@@ -14,7 +14,9 @@ extension BrokerProcess {
     Runs one node in the foreground: a broker, a controller or both. Settings have the same names as in Kafka.
 
       --from-environment      takes settings from KAFKA_* variables and CLUSTER_ID, like the image apache/kafka;
-                              without any, runs a single node on port 9092 of all addresses
+                              without any, runs a single node on 127.0.0.1:9092
+      --check-against FILE    does not run the node, but fails if a protective setting of that earlier
+                              server.properties is missing (see docs/reference/settings.md)
       --metadata-is-complete  does not run the node, but allows it to vote with a new disk even if some
                               controllers cannot be reached (see docs/guides/repair.md)
       --print-log-dir         does not run the node, but prints its data directory, with placeholders replaced
@@ -31,6 +33,7 @@ extension BrokerProcess {
     var settings = SettingArguments()
     var isDeclaration = false
     var printsLogDirectory = false
+    var earlierFile: String?
     var bucketCommand: BucketCommand?
     var rest = arguments.dropFirst()
     while let argument = rest.popFirst() {
@@ -44,6 +47,9 @@ extension BrokerProcess {
           leave(2, "--override needs key=value\n\n" + usage)
         }
         settings.overrides += entry + "\n"
+      case "--check-against":
+        guard let file = rest.popFirst() else { leave(2, "--check-against needs a file\n\n" + usage) }
+        earlierFile = file
       case "--metadata-is-complete": isDeclaration = true
       case "--print-log-dir": printsLogDirectory = true
       case "--restore": bucketCommand = BucketCommand(.restore)
@@ -68,6 +74,10 @@ extension BrokerProcess {
     guard settings.file != nil || settings.usesEnvironment else { leave(2, "--config is missing\n\n" + usage) }
     if printsLogDirectory {
       do { print(try settings.logDirectory()) } catch { leave(1, "\(error)\n") }
+      return
+    }
+    if let earlierFile {
+      do { try settings.check(against: earlierFile) } catch { leave(1, "\(error)\n") }
       return
     }
     EventLoop.returnFreedMemory()

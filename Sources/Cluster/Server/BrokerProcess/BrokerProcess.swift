@@ -12,6 +12,7 @@ public final class BrokerProcess {
   private let controlLoop: EventLoop
   private let dataLoop: EventLoop
   private let lock: LockedDirectory
+  private let protectiveSettings: ProtectiveSettingsFile
   private let node: Node
   private var signals: [SignalSource] = []
   private var supervisor: PipeWatch?
@@ -27,6 +28,8 @@ public final class BrokerProcess {
     dataLoop = try EventLoop()
     try Self.makeDirectories(configuration.logDirectory)
     lock = try LockedDirectory(configuration.logDirectory)
+    protectiveSettings = ProtectiveSettingsFile(of: configuration)
+    try protectiveSettings.check()
     let files = PosixFileSystem(pinning: configuration.logDirectory)
     let metrics = try configuration.metricsListener.map { address in
       try MetricsServer(configuration, host: address.host, port: address.port)
@@ -55,6 +58,7 @@ public final class BrokerProcess {
   func run() throws {
     signal(SIGPIPE, SIG_IGN)
     try node.start()
+    protectiveSettings.record()
     watchSignals()
     dataLoop.runOnNewThread {}
     withExtendedLifetime(self) { controlLoop.run() }

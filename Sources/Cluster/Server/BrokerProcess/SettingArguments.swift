@@ -34,14 +34,20 @@ struct SettingArguments {
     return SettingValue.items(entries.first { $0.key == name }?.value ?? "").first ?? ""
   }
 
+  /// Compares only the lines, so it needs neither the node's directory nor the files and secrets that they name.
+  func check(against earlierFile: String) throws(ConfigurationError) {
+    let earlier = ProtectiveSettings(try Self.read(earlierFile))
+    try ProtectiveSettings(try properties()).check(against: earlier)
+  }
+
+  private static func read(_ file: String) throws(ConfigurationError) -> PropertiesFile {
+    guard let text = SmallFile.text(of: file) else { throw ConfigurationError("cannot read \(file): \(errorText())") }
+    return PropertiesFile(text, name: file)
+  }
+
   private func properties() throws(ConfigurationError) -> PropertiesFile {
     var properties = PropertiesFile("")
-    if let file {
-      guard let text = SmallFile.text(of: file) else {
-        throw ConfigurationError("cannot read \(file): \(errorText())")
-      }
-      properties = PropertiesFile(text, name: file)
-    }
+    if let file { properties = try Self.read(file) }
     if usesEnvironment {
       properties.entries += try EnvironmentSettings.entries(ThisMachine.variables) { SmallFile.text(of: $0) }
     }

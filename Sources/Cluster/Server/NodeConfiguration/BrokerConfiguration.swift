@@ -119,6 +119,9 @@ public struct BrokerConfiguration: Sendable {
   /// One sentence for each setting that has no effect, or another value than the file says.
   public var warnings: [String] { stated.warnings }
 
+  /// The values that the operator has stated, without those that the node or the image has filled in.
+  package var protectiveSettings: ProtectiveSettings { ProtectiveSettings(values.filter { stated.isOperators($0.key) }) }
+
   /// A message, followed by the lines of the settings that it names.
   package func withLines(_ message: String) -> String { stated.withLines(message) }
 

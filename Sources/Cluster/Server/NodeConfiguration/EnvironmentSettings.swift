@@ -58,13 +58,15 @@ package enum EnvironmentSettings {
     let isAlone = !hasQuorum && (id == nil || !hasListeners)
     if !hasListeners {
       let advertised = value(.advertisedListeners) ?? "PLAINTEXT://localhost:9092"
+      // Other machines get in only through a listener that the operator has named.
+      let host = value(.advertisedListeners) == nil ? "127.0.0.1" : ""
       if value(.advertisedListeners) == nil { defaults.append((.advertisedListeners, advertised)) }
       listeners = SettingValue.items(advertised).compactMap(Endpoint.init)
-      var texts = listeners.map { "\($0.name)://:\($0.port)" }
+      var texts = listeners.map { "\($0.name)://\(host):\($0.port)" }
       if !listeners.contains(where: { $0.name == controller }) {
         let own = SettingValue.items(value(.controllerQuorumVoters) ?? "").first { $0.hasPrefix("\(id ?? "")@") }
         let port = own?.hostAndNumber(UInt16.self)?.number ?? 9093
-        texts.append("\(controller)://\(isAlone ? "127.0.0.1" : ""):\(port)")
+        texts.append("\(controller)://\(isAlone ? "127.0.0.1" : host):\(port)")
       }
       defaults.append((.listeners, texts.joined(separator: ",")))
     }
@@ -73,8 +75,13 @@ package enum EnvironmentSettings {
       let port = listeners.first { $0.name == controller }?.port ?? 9093
       defaults.append((.controllerQuorumBootstrapServers, "localhost:\(port)"))
     }
-    return defaults.map { entry($0.setting.name, $0.value, from: "the default for \(variable(for: $0.setting.name))") }
+    return defaults.map { entry($0.setting.name, $0.value, from: defaultOrigin + variable(for: $0.setting.name)) }
   }
+
+  private static let defaultOrigin = "the default for "
+
+  /// Whether the entry comes from `defaults(for:)`.
+  static func isDefault(_ entry: PropertiesFile.Entry) -> Bool { entry.origin.hasPrefix(defaultOrigin) }
 
   private static func variable(for name: String) -> String { "KAFKA_" + name.uppercased().replacing(".", with: "_") }
 

@@ -30,7 +30,7 @@ extension StatedSettings {
   /// Nil if any client may act as a node.
   mutating func nodeNames(_ listeners: Listeners?) -> NodeNames? {
     let setting = Setting.streamsocialNodePrincipal
-    guard let template = values[setting.name], let listeners else { return nil }
+    guard let template = text(setting), let listeners else { return nil }
     for listener in [listeners.forControllers, listeners.forBrokers] where listener.securityProtocol == .plaintext {
       refuse(setting, "\(setting) needs authentication, but \(listener.name) has none; use SSL or SASL_SSL")
     }
@@ -73,12 +73,30 @@ extension StatedSettings {
       if listener.securityProtocol.isEncrypted { checkCertificateRules(of: listener) }
       let asksForCertificate = value(.sslClientAuth, of: listener)?.text == "required"
       let knowsClients = listener.securityProtocol.usesSASL || (listener.securityProtocol == .ssl && asksForCertificate)
-      guard !listener.isLoopback, !knowsClients else { continue }
+      if !listener.isLoopback, !knowsClients { checkAnonymousAccess(to: listener) }
+    }
+    if isStated(.listeners), !isOperators(Setting.listeners.name), listeners.allSatisfy(\.isLoopback) {
       warn(
         .listeners,
-        "ANYBODY who reaches \(listener.name) on port \(listener.port) can read, write and delete everything: "
-          + "it accepts connections from the network without authentication. See docs/guides/security.md")
+        "only clients inside this container or machine can connect. To serve all others without authentication, set "
+          + "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092, with the address that they use")
     }
+  }
+
+  /// PLAINTEXT says that a listener is open. SSL does not, so that needs another line.
+  private mutating func checkAnonymousAccess(to listener: Endpoint) {
+    let problem = "ANYBODY who reaches \(listener.name) on port \(listener.port) can read, write and delete everything"
+    let isDeliberate = isStated(.authorizerClassName) || isOperators(name(.sslClientAuth, of: listener))
+    guard listener.securityProtocol == .plaintext || isDeliberate else {
+      let line = ListenerSettings.name(Setting.sslClientAuth.name, of: listener.name)
+      return refuse(
+        .listeners,
+        "\(problem), because TLS alone does not authenticate clients. Use SASL_SSL, or set \(line)=required. "
+          + "To accept that, set: \(line)=none")
+    }
+    warn(
+      .listeners,
+      "\(problem): it accepts connections from the network without authentication. See docs/guides/security.md")
   }
 
   /// A setting for one listener has no effect if it does not name the listener, and the mechanism, exactly.

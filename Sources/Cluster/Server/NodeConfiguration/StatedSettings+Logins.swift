@@ -67,8 +67,11 @@ extension StatedSettings {
       warn(line: line, "\(line) has no TLS, so an on-path attacker can replace the keys and authenticate as any user")
     }
     let issuer = Setting.saslOAuthBearerExpectedIssuer
-    if value(issuer, of: listener, for: .oauthBearer)?.text?.isEmpty != false {
-      warn(line: line, "\(listener.name) accepts tokens of every issuer that uses these keys; set \(issuer)")
+    if !isOperators(name(issuer, of: listener, for: .oauthBearer)) {
+      refuse(
+        line: line,
+        "\(listener.name) would accept tokens of every issuer that uses these keys, such as another tenant. Set "
+          + "\(issuer) to your tokens' iss claim. To accept that, set: \(issuer)=")
     }
   }
 }

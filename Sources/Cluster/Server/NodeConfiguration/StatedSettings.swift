@@ -40,6 +40,8 @@ struct StatedSettings: Sendable {
 
   /// Whether there is a line for this setting, valid or not.
   func isStated(_ setting: Setting) -> Bool { entries.contains { $0.key == setting.name } }
+  /// Whether there is a line with this name that is not one of the image's defaults.
+  func isOperators(_ name: String) -> Bool { entries.contains { $0.key == name && !EnvironmentSettings.isDefault($0) } }
   func isRefused(_ setting: Setting) -> Bool { isRefused(line: setting.name) }
   func isRefused(line name: String) -> Bool { problems.contains { $0.name == name } }
 

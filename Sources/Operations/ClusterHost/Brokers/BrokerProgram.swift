@@ -1,5 +1,8 @@
 /// A broker of a `LocalCluster`, as the program of a `ManagedProcess`.
 struct BrokerProgram: ManagedProgram {
+  /// The first line of `server.properties`.
+  static let notice = "# Generated at each start. To change a line, use `streamsocial up --broker-property`.\n"
+
   let id: Int32
   let clusterID: String
   /// The cluster's nodes may change while it runs.
@@ -33,8 +36,7 @@ struct BrokerProgram: ManagedProgram {
       CommonProperties.of(id, options) + [SyncChoice.property(syncs: options.syncs)]
       + launcher.properties(of: id, clusterID: clusterID, options)
       + (try security?.properties(of: id, options) ?? []) + options.brokerProperties
-    let header = LastStart.header(generation: options.optionsGeneration)
-    try LocalFiles.write(header + CommonProperties.text(properties), to: "\(directory)/server.properties")
+    try LocalFiles.write(Self.notice + CommonProperties.text(properties), to: "\(directory)/server.properties")
     try await launcher.format(id, clusterID: clusterID, options)
   }
 

@@ -1,16 +1,9 @@
 import JSON
-import Primitives
 
-/// `options.json`, which stores the `SavedOptions`. It has a checksum and a copy, because a wrong retention deletes
-/// records. Each change increments its generation, which exposes a stale file.
+/// `options.json`, which stores the `SavedOptions`, one to a line. The operator may edit it while the cluster is down.
 package struct OptionsFile {
-  private struct Content {
-    var generation: Int
-    var options: SavedOptions
-  }
-
   private let cluster: ClusterOptions
-  private var paths: [String] { ["options.json", "options.json.copy"].map { "\(cluster.dataDirectory)/\($0)" } }
+  package var path: String { "\(cluster.dataDirectory)/options.json" }
 
   package init(of cluster: ClusterOptions) {
     var cluster = cluster
@@ -18,69 +11,55 @@ package struct OptionsFile {
     self.cluster = cluster
   }
 
-  package var exists: Bool { paths.contains(where: LocalFiles.exists) }
+  package var exists: Bool { LocalFiles.exists(path) }
 
-  /// The options of the last start, even if that was made by a release that did not save them.
+  /// The options of the last start. Throws if they are lost, because the defaults may delete or expose data.
   package func read() throws(ClusterError) -> SavedOptions {
-    let lastStart = LastStart(of: cluster)
-    let newest = newest
-    if newest == nil, let path = paths.first(where: { LocalFiles.exists($0) && LocalFiles.read($0) == nil }) {
+    let remedy = "Or repeat all options of `up`, such as --broker-property and --tokens, and add --reset-options"
+    guard exists else {
+      if let recovered = UnsavedOptions(of: cluster).recovered { return recovered }
+      throw ClusterError(.environment, "\(path) with the saved options is missing. Put it back. \(remedy)")
+    }
+    guard let text = LocalFiles.read(path) else {
       throw ClusterError(
         .environment,
         "cannot open \(path). If another user such as root has run `up`, take the directory back with `chown -R`")
     }
-    guard newest != nil || !exists else {
-      throw ClusterError(
-        .environment, "\(paths[0]) and its copy are unreadable, corrupt or edited. Delete both, and run `up` again")
+    guard let options = decode(text) else {
+      let example = #"{"options": [{"option": "broker-property", "key": "num.partitions", "value": "6"}]}"#
+      throw ClusterError(.environment, "\(path) is not JSON of the form \(example). Correct it. \(remedy)")
     }
-    if newest == nil, lastStart.isUnknown { return SavedOptions([SavedOptions.lost]) }
-    if lastStart.isOfEarlierRelease {
-      var saved = newest?.options ?? SavedOptions()
-      saved.set(lastStart.userProperties)
-      return saved
-    }
-    if let newest, newest.generation >= lastStart.generation { return newest.options }
-    return SavedOptions(lastStart.userProperties + [SavedOptions.lost])
+    return options
   }
 
-  /// Returns the generation that the file has now.
-  @discardableResult
-  package func write(_ saved: SavedOptions) throws(ClusterError) -> Int {
-    let newest = newest
-    var generation = max(newest?.generation ?? 0, LastStart(of: cluster).generation)
-    if newest?.generation != generation || newest?.options != saved { generation = generation.adding(clamping: 1) }
-    let entries = saved.entries.map { entry -> JSON in
-      ["option": entry.option.json, "key": entry.key.json, "value": entry.value.json]
+  package func write(_ saved: SavedOptions) throws(ClusterError) {
+    let lines = saved.entries.map { entry -> String in
+      let members: [(String, JSON)] = [
+        ("option", entry.option.json), ("key", entry.key.json), ("value", entry.value.json),
+      ]
+      return "\n  " + JSON.object(members.filter { $0.1 != .null }).text()
     }
-    let content: JSON = [
-      "directory": cluster.dataDirectory.json, "generation": .integer(generation), "options": .array(entries),
-    ]
-    let json: JSON = ["checksum": Self.checksum(of: content), "content": content]
-    for path in paths { try LocalFiles.write(json.text() + "\n", to: path) }
-    return generation
+    let directory = cluster.dataDirectory.json.text()
+    try LocalFiles.write("{\"directory\": \(directory), \"options\": [\(lines.joined(separator: ","))\n]}\n", to: path)
+    try Self.removeCopy(of: path)
   }
 
-  private var newest: Content? {
-    paths.compactMap { LocalFiles.read($0).flatMap(decode) }.max { $0.generation < $1.generation }
+  /// Nil if the text is malformed.
+  private func decode(_ text: String) -> SavedOptions? {
+    guard let json = (try? JSON(parsing: text)).map(Self.withoutChecksum), let objects = json["options"]?.array else {
+      return nil
+    }
+    let entries = objects.compactMap(Self.entry)
+    guard entries.count == objects.count else { return nil }
+    let directory = json["directory"]?.string ?? cluster.dataDirectory
+    return SavedOptions(entries).moved(from: directory, to: cluster.dataDirectory)
   }
 
-  /// Nil if the text is corrupt.
-  private func decode(_ text: String) -> Content? {
-    guard let json = try? JSON(parsing: text), let content = json["content"],
-      json["checksum"] == Self.checksum(of: content), let directory = content["directory"]?.string,
-      let options = content["options"]?.array
+  private static func entry(_ json: JSON) -> SavedOptions.Entry? {
+    guard case .object(let members) = json, let option = json["option"]?.string,
+      members.allSatisfy({ ["option", "key", "value"].contains($0.0) && ($0.1.string != nil || $0.1 == .null) })
     else { return nil }
-    let entries = options.map {
-      SavedOptions.Entry($0["option"]?.string ?? "", key: $0["key"]?.string, value: $0["value"]?.string)
-    }
-    return Content(
-      generation: content["generation"]?.integer ?? 0,
-      options: SavedOptions(entries).moved(from: directory, to: cluster.dataDirectory))
-  }
-
-  private static func checksum(of content: JSON) -> JSON {
-    var hash = ContentHash()
-    hash.add(content.text().utf8)
-    return .string(String(hash.value, radix: 16))
+    let entry = SavedOptions.Entry(option, key: json["key"]?.string, value: json["value"]?.string)
+    return option == SavedOptions.propertyOption && (entry.key == nil || entry.value == nil) ? nil : entry
   }
 }

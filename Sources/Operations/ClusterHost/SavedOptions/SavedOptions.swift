@@ -35,8 +35,6 @@ package struct SavedOptions: Sendable, Equatable {
   }
 
   package static let propertyOption = "broker-property"
-  /// Stands for options that were saved, but cannot be recovered. It is saved in turn, until the operator removes it.
-  package static let lost = Entry("lost-options")
 
   package private(set) var entries: [Entry] = []
 

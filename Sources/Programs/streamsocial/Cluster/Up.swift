@@ -101,7 +101,6 @@ enum Up {
 
   private static func report(_ settings: UpOptions, _ options: ClusterOptions) {
     for line in settings.report { Terminal.printError(line) }
-    guard !settings.previous.entries.contains(SavedOptions.lost) else { return }
     guard !OptionsFile(of: options).exists, LocalFiles.names(in: "\(options.dataDirectory)/platform") != nil else { return }
     say(
       "the last start did not save the platform's options. If it had any, such as --erase or --tokens, give them once "

@@ -5,7 +5,7 @@ import Settings
 extension UpOptions {
   /// Lists the options that differ from the last start, and those that apply without being on the command line.
   var report: [String] {
-    let names = Set((previous.entries + current.entries).map(\.name)).subtracting([SavedOptions.lost.name])
+    let names = Set((previous.entries + current.entries).map(\.name))
     let lines = names.sorted().compactMap(line)
     let heading = lines.isEmpty ? [] : ["Saved options (to remove one, add --unset NAME):"]
     return heading + lines + [bucketWarning].compactMap(\.self)

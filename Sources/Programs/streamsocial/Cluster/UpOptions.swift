@@ -32,12 +32,19 @@ struct UpOptions {
     given =
       properties + Self.entries(of: Self.specs, in: typed)
       + variables.map { SavedOptions.Entry(Self.variableOption, key: $0) }
-    previous = try OptionsFile(of: cluster).read()
+    let file = OptionsFile(of: cluster)
+    previous = typed[Self.reset] ? (try? file.read()) ?? SavedOptions() : try file.read()
     current = typed[Self.reset] ? SavedOptions() : previous
     for name in typed[Self.unset] { try remove(String(name.trimmingPrefix("--"))) }
     let superseded = current.entries.filter(isSuperseded)
     current.unset(where: superseded.contains)
     current.set(given)
+    let known = Self.specs.map(\.name) + [SavedOptions.propertyOption, Self.variableOption]
+    if let unknown = current.entries.first(where: { !known.contains($0.option) })?.option {
+      throw ClusterError(
+        .environment,
+        "\(file.path) has the unknown option “\(unknown)”. Correct it, or add --unset \(Shell.word(unknown))")
+    }
   }
 
   private var hasPlatform: Bool { current.value(of: PlatformCommand.port.spec.name).flatMap { Int($0) } != 0 }
@@ -47,7 +54,7 @@ struct UpOptions {
       throw UsageError("\(name) is both given and removed with --unset", path: typed.path)
     }
     // A known name need not be saved, so that the same command can run twice.
-    let known = previous.entries.map(\.name) + Self.specs.map(\.name) + Self.variables + [SavedOptions.lost.name]
+    let known = previous.entries.flatMap { [$0.name, $0.option] } + Self.specs.map(\.name) + Self.variables
     guard known.contains(name) || BrokerSettings.table[name] != nil else {
       throw UsageError(
         "--unset takes the name of a saved broker property or option; got “\(name)”"
@@ -58,20 +65,6 @@ struct UpOptions {
 
   /// Throws if the start would silently lack something that the last one had.
   func requireComplete() throws {
-    guard !current.entries.contains(SavedOptions.lost) else {
-      let recovered =
-        previous.brokerProperties.isEmpty
-        ? "No broker property was recovered, so also repeat any that it had, such as log.retention.ms"
-        : "Only the broker properties can be recovered"
-      throw ClusterError(
-        .environment,
-        """
-        the saved options are lost: options.json and its copy in \(typed[SharedOptions.dataDirectory]) were deleted or \
-        replaced by older files. \(recovered).
-        Run `up` with the options of the platform, the dashboard and the alerts, such as --tokens and --erase, and add \
-        --unset \(SavedOptions.lost.name)
-        """)
-    }
     guard hasPlatform else { return }
     for entry in current.entries where entry.option == Self.variableOption && !given.contains(entry) {
       throw ClusterError(

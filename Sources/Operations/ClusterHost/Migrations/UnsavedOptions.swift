@@ -1,12 +1,8 @@
 import Primitives
 
-/// Recovers the `--broker-property` options of a cluster's last start from the nodes' `server.properties`.
-struct LastStart {
-  /// The start of `server.properties`. Releases up to 0.5, which saved no options, did not write it.
-  static func header(generation: Int) -> String { "\(notice)# Generation of options.json: \(generation)\n" }
-
-  private static let notice = "# Generated at each start. To change a line, use `streamsocial up --broker-property`.\n"
-
+/// Releases up to 0.5 saved no options. This recovers their `--broker-property` options from the nodes'
+/// `server.properties`, which lack `BrokerProgram.notice`.
+struct UnsavedOptions {
   private let cluster: ClusterOptions
   private let files: [(node: Int32, text: String)]
 
@@ -21,27 +17,15 @@ struct LastStart {
       .filter { PropertiesFile($0.text)["node.id"] != nil }
   }
 
-  /// Whether the cluster has run, but none of its `server.properties` is readable. Bare log directories of 0.5 or of
-  /// Apache Kafka do not count, because they never had saved options.
-  var isUnknown: Bool {
-    guard files.isEmpty, FirstStart(of: cluster).hasData else { return false }
-    return cluster.brokerIDs.map(cluster.directory(of:)).contains {
-      LocalFiles.exists("\($0)/server.properties") || LocalFiles.exists("\($0)/data/.metadata_committed")
-    }
-  }
-
-  var isOfEarlierRelease: Bool { !files.contains { $0.text.hasPrefix(Self.notice) } }
-
-  /// The generation of the options that all nodes have reached. It is 0 if none is recorded.
-  var generation: Int {
-    files.compactMap { $0.text.firstMatch(of: /# Generation of options\.json: (\d{1,15})/).flatMap { Int($0.1) } }
-      .min() ?? 0
-  }
-
-  /// An option applies to all nodes, so a line that only a minority has is an edit or corruption.
-  var userProperties: [SavedOptions.Entry] {
+  /// Nil if the last start has saved its options. An option applies to all nodes, so a line that only a minority has is
+  /// an edit or corruption.
+  var recovered: SavedOptions? {
+    guard !files.contains(where: { $0.text.hasPrefix(BrokerProgram.notice) }) else { return nil }
+    // Without any settings, this file shows that the data is not that of such a release, or of Apache Kafka.
+    let laterFiles = cluster.brokerIDs.map { "\(cluster.directory(of: $0))/data/.metadata_committed" }
+    guard !files.isEmpty || !laterFiles.contains(where: LocalFiles.exists) else { return nil }
     let all = files.flatMap { userProperties(in: PropertiesFile($0.text), of: $0.node) }
-    return all.filter { entry in all.count(where: { $0 == entry }) * 2 >= files.count }
+    return SavedOptions(all.filter { entry in all.count(where: { $0 == entry }) * 2 >= files.count })
   }
 
   private func userProperties(in file: PropertiesFile, of node: Int32) -> [SavedOptions.Entry] {
