@@ -10,7 +10,7 @@ from support.findings import print_pass
 from support.services.postgres import Postgres
 from support.security.tls import Authority
 
-from . import old_chart, release, steps
+from . import release, steps
 from .load import Load
 
 # Seconds. A longer pause is reported, and fails nothing, because the machine may be busy.
@@ -27,8 +27,6 @@ def try_chart(folder: pathlib.Path, database: Postgres) -> list[tuple[str, str]]
     trusted = folder / "trusted.pem"
     trusted.write_text(first.file.read_text() + second.file.read_text())
     release.issue_certificate(first)
-    tell("upgrading the chart of 0.5, and rolling back")
-    old_chart.upgrade_and_roll_back(folder)
     tell("installing the chart with a wrong image, and repairing it")
     steps.install_and_repair()
     steps.wait_for_verdict()

@@ -14,7 +14,7 @@ import pytest
 import yaml
 
 from support.commands import ok, run
-from support.paths import PROGRAM, ROOT
+from support.paths import BROKER, PROGRAM, ROOT
 
 Objects = dict[tuple[str, str], Any]
 
@@ -66,6 +66,23 @@ def test_by_default_there_are_three_brokers_and_the_dashboard():
     assert all("type" not in one["spec"] for (kind, _), one in objects.items() if kind == "Service")
 
 
+def test_by_default_clients_must_authenticate_and_only_the_release_reaches_the_other_ports() -> None:
+    def admitted(*values: str) -> dict[int | None, Any]:
+        rules = render(*values)["NetworkPolicy", "kafka"]["spec"]["ingress"]
+        return {rule.get("ports", [{}])[0].get("port"): rule.get("from", "everybody") for rule in rules}
+
+    objects = render(EVERYTHING)
+    assert "CLIENTS:SASL_PLAINTEXT" in render()["ConfigMap", "kafka"]["data"]["server.properties"]
+    assert set(admitted()) == {None, 9092, 9404}
+    [own] = admitted()[None]
+    for pod in pods(objects).values():
+        assert own["podSelector"]["matchLabels"].items() <= pod["metadata"]["labels"].items()
+    assert admitted()[9092] == admitted(EVERYTHING)[9094] == "everybody"
+    assert admitted("logins.enabled=false")[9092] == [{"podSelector": {}}]
+    assert admitted("networkPolicy.clients[0].ipBlock.cidr=10.0.0.0/8")[9092] == [{"ipBlock": {"cidr": "10.0.0.0/8"}}]
+    assert ("NetworkPolicy", "kafka") not in render("networkPolicy.enabled=false")
+
+
 def test_every_pod_is_restricted_and_only_brokers_have_private_keys():
     for (kind, _), pod in pods(render(EVERYTHING)).items():
         spec = pod["spec"]
@@ -110,7 +127,7 @@ def test_brokers_sync_unless_the_owner_has_chosen_otherwise():
         lines = render(EVERYTHING, *values)["ConfigMap", "kafka"]["data"]["server.properties"].splitlines()
         return [line for line in lines if line.startswith("log.flush.")]
 
-    assert flush_lines() == flush_lines("brokers.sync=null") == []
+    assert flush_lines() == flush_lines("brokers.sync=null") == ["log.flush.interval.messages=1"]
     assert flush_lines("brokers.sync=false") == [f"log.flush.interval.messages={2**63 - 1}"]
     own = r"brokers.settings.log\.flush\.interval\.messages=5"
     assert flush_lines("brokers.sync=false", own) == ["log.flush.interval.messages=5"]
@@ -136,7 +153,8 @@ def test_settings_keep_their_values():
         ("brokers.replicas=2", "at least 3"),
         ("brokers.settings.listeners=x", "the chart sets it"),
         ("platform.enabled=true", "platform.database.secretName"),
-        ("external.enabled=true", "logins.enabled=true"),
+        ("external.enabled=true,logins.enabled=false", "logins.enabled=true"),
+        ("logins.enabled=null", "--set logins.enabled=false"),
         (f"{EVERYTHING},external.type=LoadBalancer", "external.host"),
         ("enabled=false", "condition: streamsocial.enabled"),
         ("ipFamilies={IPv5}", "ipFamilies"),
@@ -261,15 +279,8 @@ def test_the_chart_is_an_optional_part_of_another(tmp_path: pathlib.Path, is_ena
 
 def test_the_values_of_the_previous_chart_are_enough() -> None:
     """`helm upgrade --reuse-values` has none of the values that came later."""
-    later = ["ipFamilyPolicy", "ipFamilies", "racks.spreadVoters", "brokers.joinDelaySeconds", "pods.labels"]
-    later += [f"{part}.{name}" for part in ("dashboard", "platform") for name in ("env", "volumes", "volumeMounts")]
-    places = ("nodeSelector", "tolerations", "priorityClassName")
-    later += [f"{part}.{name}" for part in ("brokers", "dashboard", "platform") for name in places]
-    later += ["pods.priorityClassName"]
-    old = pods(render(EVERYTHING, *(f"{name}=null" for name in later)))
-    assert old == pods(render(EVERYTHING, "racks.spreadVoters=false")) | {
-        ("Job", "kafka-prepare"): old["Job", "kafka-prepare"]
-    }
+    old = render(EVERYTHING, "networkPolicy=null")
+    assert set(render(EVERYTHING)) - set(old) == {("NetworkPolicy", "kafka")}
 
 
 @pytest.mark.parametrize(("pod", "is_new", "waits"), [(3, True, True), (3, False, False), (2, True, False)])
@@ -293,86 +304,48 @@ def test_the_job_understands_ciliums_errors_for_a_service_without_pods(tmp_path,
     for name in ("streamsocial", "timeout"):
         (tmp_path / name).write_text(f"#!/bin/sh\necho 'connect: {error}'; exit 1\n")
         (tmp_path / name).chmod(0o755)
-    [job] = pods(render("logins.enabled=true"))["Job", "kafka-prepare"]["spec"]["containers"]
+    (tmp_path / BROKER.name).symlink_to(BROKER)
+    [job] = pods(render("logins.enabled=false"))["Job", "kafka-prepare"]["spec"]["containers"]
     variables = {one["name"]: one["value"] for one in job["env"]}
     variables |= {"SETTINGS": str(tmp_path), "PATH": f"{tmp_path}:{os.defpath}"}
     assert subprocess.run(["bash", CHART / "files/prepare-change"], env=variables, check=False).returncode == code
-
-
-@pytest.mark.parametrize(
-    ("before", "after", "is_refused"),
-    [
-        ({"log.retention.hours": -1}, {}, True),
-        ({"log.retention.ms": 604_800_001}, {"log.retention.bytes": -1}, True),
-        ({"log.retention.hours": "${env:HOURS}"}, {}, True),
-        ({"log.cleanup.policy": "compact"}, {}, True),
-        ({"offsets.retention.minutes": 20_000}, {}, True),
-        ({"log.cleaner.min.compaction.lag.ms": 1000}, {}, True),
-        ({"log.retention.ms": -1, "log.retention.hours": 72}, {"log.retention.hours": 72}, True),
-        ({"log.retention.minutes": 61, "log.retention.hours": 1}, {"log.retention.hours": 1}, True),
-        ({"log.retention.minutes": 60, "log.retention.hours": 1}, {"log.retention.hours": 1}, False),
-        ({"log.retention.ms": -1, "log.retention.hours": 200}, {"log.retention.ms": -1}, False),
-        ({"log.retention.ms": -1}, {"log.retention.hours": 72}, False),
-        ({"log.retention.hours": 168}, {}, False),
-        ({"log.retention.hours": "30d"}, {}, False),
-        ({"log.retention.hours": -1}, {"log.retention.ms": 1000}, False),
-    ],
-)
-def test_a_dropped_setting_deletes_no_data(
-    tmp_path: pathlib.Path, before: dict[str, object], after: dict[str, object], is_refused: bool
-) -> None:
-    for refusal in refusals(tmp_path, {"brokers.settings": before}, {"brokers.settings": after}):
-        assert bool(refusal) == ("would delete data" in refusal) == is_refused, refusal
 
 
 @pytest.mark.parametrize("is_forgotten", [True, False])
 @pytest.mark.parametrize(
     ("name", "on", "off"),
     [
-        ("logins.enabled", True, False),
         ("tls.secretName", "certificate", ""),
         ("existingSecret", "own", "kafka"),
+        (r"brokers.settings.log\.retention\.hours", -1, 168),
+        (r"brokers.settings.log\.retention\.hours", "${env:HOURS}", 168),
         (r"brokers.settings.listener\.name\.external\.ssl\.client\.auth", "required", "none"),
     ],
 )
-def test_a_forgotten_value_exposes_no_data(
+def test_the_job_refuses_a_forgotten_value(
     tmp_path: pathlib.Path, name: str, on: object, off: object, is_forgotten: bool
 ) -> None:
-    for refusal in refusals(tmp_path, {name: on}, {} if is_forgotten else {name: off}):
-        assert bool(refusal) == ("is missing" in refusal) == is_forgotten, refusal
+    others = {"tls.secretName": "certificate"} if name.endswith("auth") else {}
+    mount(tmp_path, render(in_json=others | {name: on}))
+    refusal = job_refusal(tmp_path, render(in_json=others if is_forgotten else others | {name: off}))
+    assert bool(refusal) == ("is missing" in refusal) == is_forgotten, refusal
 
 
-def test_an_upgrade_from_0_5_keeps_authentication(tmp_path: pathlib.Path) -> None:
-    mount(tmp_path, render("logins.enabled=true"))
-    (tmp_path / "start-node").write_text("of 0.5")
-    (tmp_path / "guarded-values").write_text("left by a downgrade")
-    assert "logins.enabled=true is missing" in job_refusal(tmp_path, render())
-
-
-def test_an_old_pod_restarts_with_the_new_settings(tmp_path: pathlib.Path) -> None:
-    mount(tmp_path, render(in_json={"brokers.settings": {"log.retention.ms": -1}}))
-    (tmp_path / "last-settings").write_text("log.retention.ms=-1")
-    assert not pod_refusal(tmp_path, render())
-
-
-def test_a_reinstallation_on_volumes_of_0_5_needs_explicit_values(tmp_path: pathlib.Path) -> None:
-    values = [
-        "logins.enabled=false",
-        "tls.secretName=",
-        "existingSecret=own",
-        r"brokers.settings.log\.retention\.ms=-1",
-    ]
-    for missing in [*values, None]:
-        objects = render(*(one for one in values if one != missing))
+def test_a_reinstallation_needs_the_secret_that_the_volume_has_run_with(tmp_path: pathlib.Path) -> None:
+    for value, is_refused in (("own", False), ("", True), ("kafka", False), ("", False)):
+        objects = render(f"existingSecret={value}")
         mount(tmp_path, objects)
-        assert bool(pod_refusal(tmp_path, objects)) == bool(missing), missing
+        assert ("existingSecret=own is missing" in pod_refusal(tmp_path, objects)) == is_refused
 
 
-def test_a_rolling_upgrade_from_0_5_needs_no_explicit_values(tmp_path: pathlib.Path) -> None:
+def test_the_broker_takes_over_what_the_previous_chart_has_recorded(tmp_path: pathlib.Path) -> None:
     objects = render()
     mount(tmp_path, objects)
-    (tmp_path / "streamsocial").write_text("#!/bin/sh\n")
-    assert not pod_refusal(tmp_path, objects)
+    (tmp_path / "last-settings").write_text("log.retention.hours=-1\nexistingSecret=own\n")
+    assert "existingSecret=own is missing" in pod_refusal(tmp_path, objects)
+    record = tmp_path / "data/protective.properties"
+    said = run(BROKER, "--config", tmp_path / "server.properties", "--check-against", record).error
+    assert "log.retention.hours=-1 is missing" in said
 
 
 def test_a_reinstallation_with_argo_cd_keeps_the_secret(tmp_path: pathlib.Path) -> None:
@@ -386,46 +359,14 @@ def test_a_reinstallation_with_argo_cd_keeps_the_secret(tmp_path: pathlib.Path) 
     assert "would replace its passwords" in job_refusal(settings, objects)
 
 
-@pytest.mark.parametrize("has_policy", [True, False])
-def test_the_job_of_0_5_can_roll_back_only_under_the_policy(has_policy: bool) -> None:
-    objects = render(in_json={"brokers.guardScale": has_policy})
-    assert (("ValidatingAdmissionPolicy", "streamsocial.social.kafka.downgrade") in objects) == has_policy
-    assert (objects["ConfigMap", "kafka"]["data"]["replicas"] == "3") == has_policy
-
-
-@pytest.mark.parametrize(
-    ("version", "response", "words"),
-    [
-        ("0.6.0", "HTTP/1.1 401 Unauthorized", "may still run"),
-        ("0.6.0", "timed out", "may still run"),
-        ("0.5.0", "Connection refused", "image.tag"),
-        ("0.6.0", "Connection refused", ""),
-    ],
-)
-def test_no_rolling_update_mixes_in_a_platform_of_0_5(
-    tmp_path: pathlib.Path, version: str, response: str, words: str
-) -> None:
-    objects = render("platform.enabled=true,platform.database.secretName=database")
-    for name, text in objects["ConfigMap", "kafka"]["data"].items():
-        (tmp_path / name).write_text(text)
-    (tmp_path / "start-node").write_text("of 0.5")
-    for name, text in (("streamsocial", f"streamsocial {version}"), ("timeout", response)):
-        (tmp_path / name).write_text(f"#!/bin/sh\necho '{text}'\n")
-        (tmp_path / name).chmod(0o755)
-    [job] = pods(objects)["Job", "kafka-prepare"]["spec"]["containers"]
-    variables = {one["name"]: one["value"] for one in job["env"]}
-    variables |= {"SETTINGS": str(tmp_path), "PATH": f"{tmp_path}:{os.defpath}"}
-    ended = subprocess.run(["bash", CHART / "files/prepare-change"], env=variables, capture_output=True, check=False)
-    assert bool(ended.returncode) == bool(words) and words in ended.stderr.decode(), ended.stderr
-
-
 def mount(folder: pathlib.Path, objects: Objects) -> None:
     """Fills the folder with the ConfigMap, a used volume, and programs that act as if all brokers were stopped."""
     (folder / "data").mkdir(exist_ok=True)
     (folder / "data/meta.properties").touch()
     for name, text in objects["ConfigMap", "kafka"]["data"].items():
         (folder / name).write_text(text)
-    programs = {"streamsocial-broker": "", "streamsocial": "false", "timeout": "echo Connection refused"}
+    only_checks = f'[ "$3" != --check-against ] || exec {BROKER} "$@"'
+    programs = {"streamsocial-broker": only_checks, "streamsocial": "false", "timeout": "echo Connection refused"}
     for name, text in programs.items():
         (folder / name).write_text(f"#!/bin/sh\n{text}\n")
         (folder / name).chmod(0o755)
@@ -448,14 +389,3 @@ def pod_refusal(folder: pathlib.Path, objects: Objects) -> str:
     first, restarted = (script_refusal(folder, folder / "start-node", pod) for _ in range(2))
     assert first == restarted
     return first
-
-
-def refusals(folder: pathlib.Path, before: dict[str, object], after: dict[str, object]) -> tuple[str, str]:
-    """Why an upgrade is refused, and why a reinstallation is. Empty if it passes."""
-    old, new = render(in_json=before), render(in_json=after)
-    mount(folder, old)
-    (folder / "data/meta.properties").unlink()
-    assert not pod_refusal(folder, old)
-    upgrade = job_refusal(folder, new)
-    mount(folder, new)
-    return upgrade, pod_refusal(folder, new)

@@ -22,6 +22,7 @@ BROKERS = (0, 1, 2)
 INSTALLED = "existingSecret=own,logins.enabled=true,brokers.controllers=1"
 NEW_IMAGE = "image.tag=next"
 PASSWORD = "right"
+NO_SETTINGS = {"server.properties": None}
 
 
 class Release:
@@ -133,7 +134,7 @@ def test_a_failed_login_is_not_taken_for_a_dead_cluster(release: Release) -> Non
 
 
 def test_running_brokers_are_not_taken_for_a_first_installation(release: Release) -> None:
-    assert "the ConfigMap kafka is missing" in release.refusal(NEW_IMAGE, replicas=None)
+    assert "the ConfigMap kafka is missing" in release.refusal(NEW_IMAGE, **NO_SETTINGS)
 
 
 def test_voters_that_share_a_rack_are_not_forced_apart(release: Release) -> None:
@@ -153,6 +154,6 @@ def test_no_broker_restarts_while_another_is_missing(release: Release) -> None:
 def test_only_brokers_that_are_seen_to_be_stopped_may_change_their_protocol(release: Release) -> None:
     release.kill(*BROKERS)
     assert not release.refusal("logins.enabled=false")
-    assert not release.refusal(NEW_IMAGE, replicas=None)
+    assert not release.refusal(NEW_IMAGE, **NO_SETTINGS)
     release.name_brokers(0, 1)
     assert "cannot tell whether broker 2 runs" in release.refusal("logins.enabled=false")

@@ -11,7 +11,7 @@ import pytest
 import yaml
 
 from support.commands import ok
-from test_chart import CHART, HELM, mount, pod_refusal, pods
+from test_chart import CHART, HELM, pods
 from test_chart import pytestmark as pytestmark
 
 CORE = "/api/v1/namespaces/social"
@@ -103,18 +103,12 @@ def test_another_secret_with_the_same_name_is_not_replaced(api):
     assert ("Secret", "kafka") not in render(api, "--set=existingSecret=own")
 
 
-def test_an_upgrade_from_0_5_keeps_the_secret_and_stops_all_old_consumers(api):
-    platform = "--set=platform.enabled=true,platform.database.secretName=database"
-    first = render(api)
-    brokers = api.objects["/apis/apps/v1/namespaces/social/statefulsets/kafka"] = first["StatefulSet", "kafka"]
-    secret = api.objects[f"{CORE}/secrets/kafka"] = first["Secret", "kafka"]
-    assert "strategy" not in render(api, platform)["Deployment", "kafka-platform"]["spec"]
-    brokers["spec"]["template"]["metadata"]["annotations"]["streamsocial/settings"] = "0" * 64
-    strategy = render(api, platform)["Deployment", "kafka-platform"]["spec"]["strategy"]
-    assert strategy["rollingUpdate"] == {"maxSurge": 0, "maxUnavailable": "100%"}
-    del secret["metadata"]["annotations"]
-    with pytest.raises(AssertionError, match="annotate secret kafka"):
+def test_an_upgrade_of_a_cluster_without_authentication_must_say_so(api):
+    brokers = render(api, "--set=logins.enabled=false")["StatefulSet", "kafka"]
+    api.objects["/apis/apps/v1/namespaces/social/statefulsets/kafka"] = brokers
+    with pytest.raises(AssertionError, match=r"needs logins\.enabled=false"):
         render(api)
+    render(api, "--set=logins.enabled=false")
 
 
 def test_an_upgrade_keeps_the_secret_that_the_brokers_use(api):
@@ -123,18 +117,6 @@ def test_an_upgrade_keeps_the_secret_that_the_brokers_use(api):
     with pytest.raises(AssertionError, match="existingSecret=own is missing"):
         render(api)
     render(api, "--set=existingSecret=kafka")
-
-
-def test_an_upgrade_from_0_5_without_hooks_drops_no_values(api, tmp_path):
-    logins, retention = "--set=logins.enabled=true", r"--set=brokers.settings.log\.retention\.hours=-1"
-    objects = render(api, logins, retention)
-    assert "earlier-values" not in objects["ConfigMap", "kafka"]["data"]
-    objects["ConfigMap", "kafka"]["data"]["start-node"] = "of 0.5"
-    for options in ([logins], [retention], [logins, retention]):
-        api.objects[f"{CORE}/configmaps/kafka"] = objects["ConfigMap", "kafka"]
-        objects = render(api, *options)
-        mount(tmp_path, objects)
-        assert bool(pod_refusal(tmp_path, objects)) == (len(options) == 1)
 
 
 def test_an_upgrade_replaces_pods_that_cannot_start_if_no_broker_is_ready(api, tmp_path):

@@ -43,7 +43,7 @@ brokers:
   onePerMachine: false
   # Lets a drain of Kubernetes' machines evict only one broker at a time, and only while all others are in sync.
   disruptionBudget: true
-  # Refuses `kubectl scale`, which would stop brokers without draining them, and checks rollbacks to 0.5.
+  # Refuses `kubectl scale`, which would stop brokers without draining them, and rollbacks to revoked passwords.
   # These policies belong to no namespace.
   guardScale: true
   # For files and variables that `settings` names.
@@ -74,8 +74,19 @@ tls:
   authorityKey: ca.crt
 
 # Clients log in with SCRAM-SHA-512, and need rights. The user `admin` may do everything.
-# `enabled: true` turns that on. Once it was on, only an explicit `enabled: false` turns it off.
-logins: {}
+logins:
+  # If false, whoever reaches the brokers can read and delete everything.
+  enabled: true
+
+# Who besides the release's own pods may connect to the brokers. Both lists have the form of a NetworkPolicy's `from`.
+networkPolicy:
+  enabled: true
+  # Port 9092. Empty: everybody if logins are enabled, and otherwise the pods of this namespace.
+  clients: []
+  # Port 9404, which has no authentication, and shows the names of topics and groups.
+  metrics:
+    - namespaceSelector: {}
+      podSelector: {matchLabels: {app.kubernetes.io/name: prometheus}}
 
 # A secret of your own with admin-password, node-password, dashboard-token and token-key. Empty: the chart makes one.
 existingSecret: ""
@@ -124,7 +135,7 @@ platform:
     url: ""
     secretName: ""
     key: secret
-  # Further options of `streamsocial platform`.
+  # Further options of `streamsocial platform`, such as --no-erase, which keeps deleted posts in the log.
   args: []
   resources:
     requests: {cpu: 100m, memory: 512Mi}

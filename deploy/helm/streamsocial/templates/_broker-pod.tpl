@@ -2,13 +2,12 @@
 {{- $labels := include "streamsocial.labels" (list . "broker") | fromYaml | toJson -}}
 {{- $external := .Values.external -}}
 {{- $certificates := dict "tls" .Values.tls.secretName "external-tls" (ternary $external.tlsSecretName "" $external.enabled) -}}
-{{- /* `helm upgrade --reuse-values` leaves out the values that an earlier chart did not have. */ -}}
-{{- $joinDelay := dig "joinDelaySeconds" 30 .Values.brokers | int -}}
+{{- $joinDelay := int .Values.brokers.joinDelaySeconds -}}
 metadata:
   labels: {{ include "streamsocial.podLabels" (list . "broker") }}
   annotations:
     {{- $files := print (include "streamsocial.serverProperties" .) (.Files.Get "files/start-node") }}
-    {{- $own := dict "streamsocial/settings" (sha256sum $files | print "sha256:") "kubectl.kubernetes.io/default-container" "broker" }}
+    {{- $own := dict "streamsocial/settings" (sha256sum $files) "kubectl.kubernetes.io/default-container" "broker" }}
     {{- merge $own .Values.pods.annotations | toYaml | nindent 4 }}
 spec:
   {{- include "streamsocial.pod" (list . .Values.brokers) | nindent 2 }}

@@ -25,13 +25,6 @@
 {{ toJson .Values.newSecrets }}
 {{- end }}
 
-{{/* Not empty if the running release was made by a chart before 0.6, whose checksums have no prefix. */}}
-{{- define "streamsocial.upgradesOldChart" -}}
-{{- with lookup "apps/v1" "StatefulSet" .Release.Namespace (include "streamsocial.name" .) -}}
-{{ if not (dig "metadata" "annotations" "streamsocial/settings" "" .spec.template | hasPrefix "sha256:") }}true{{ end }}
-{{- end -}}
-{{- end }}
-
 {{/* Empty with Argo CD and `helm template`. With access to the cluster, even an empty list is a map. */}}
 {{- define "streamsocial.seesCluster" -}}
 {{ if lookup "v1" "ConfigMap" .Release.Namespace "" }}true{{ end }}
@@ -154,7 +147,7 @@ securityContext:
 
 {{/* For pods that must restart when client.properties changes. */}}
 {{- define "streamsocial.clientAnnotations" -}}
-{{- $checksum := include "streamsocial.clientProperties" . | sha256sum | print "sha256:" -}}
+{{- $checksum := include "streamsocial.clientProperties" . | sha256sum -}}
 {{ merge (dict "streamsocial/settings" $checksum) .Values.pods.annotations | toYaml }}
 {{- end }}
 

@@ -31,9 +31,13 @@ controller.quorum.voters=
 {{- end }}
 listener.security.protocol.map=CLIENTS:{{ $protocol }},EXTERNAL:{{ $protocol }},NODES:{{ $protocol }},CONTROLLER:{{ $protocol }}
 inter.broker.listener.name=NODES
+{{- /* A value that was not given gets no line, so that the brokers notice when it is forgotten. */}}
+{{- if kindIs "string" .Values.tls.secretName }}
+security.inter.broker.protocol={{ $protocol }}
+{{- end }}
 streamsocial.metrics.listener=0.0.0.0:9404
-{{- if and (eq (toString .Values.brokers.sync) "false") (not (hasKey .Values.brokers.settings "log.flush.interval.messages")) }}
-log.flush.interval.messages=9223372036854775807
+{{- if not (hasKey .Values.brokers.settings "log.flush.interval.messages") }}
+log.flush.interval.messages={{ eq (toString .Values.brokers.sync) "false" | ternary "9223372036854775807" "1" }}
 {{- end }}
 {{- if .Values.tls.secretName }}
 ssl.keystore.location=/etc/streamsocial/tls
@@ -55,33 +59,13 @@ listener.name.{{ . }}.scram-sha-512.sasl.jaas.config={{ $module }} \
 listener.name.{{ . }}.scram-sha-512.sasl.jaas.config={{ $module }} \
   username="node" password={{ $node }} user_node={{ $node }};
 {{- end }}
+{{- else if not (hasKey .Values.brokers.settings "authorizer.class.name") }}
+authorizer.class.name=
 {{- end }}
 {{- range $name, $value := .Values.brokers.settings }}
 {{- /* As JSON, because Helm would print a large number with an exponent. */}}
 {{- $text := kindIs "string" $value | ternary (toString $value) (toJson $value) }}
 {{- if eq $name "super.users" }}{{ $text = print "User:admin;User:node;" $text }}{{ end }}
 {{ $name }}={{ $text | replace "\\" "\\\\" | replace "\n" "\\n" }}
-{{- end }}
-{{- end }}
-
-{{/* Matches the lines of server.properties whose loss can delete or expose data. */}}
-{{- define "streamsocial.guardedSettings" -}}
-(?m)^[\w.-]*(retention|log\.clean|ssl\.client\.auth|protocol\.map)[\w.]*=.*
-{{- end }}
-
-{{/* What files/check-values compares. A value that was not given has no line. */}}
-{{- define "streamsocial.guardedValues" -}}
-name={{ include "streamsocial.name" . }}
-{{- range regexFindAll (include "streamsocial.guardedSettings" .) (include "streamsocial.serverProperties" .) -1 }}
-{{ . }}
-{{- end }}
-{{- if kindIs "bool" .Values.logins.enabled }}
-logins.enabled={{ .Values.logins.enabled }}
-{{- end }}
-{{- if kindIs "string" .Values.tls.secretName }}
-tls.secretName={{ .Values.tls.secretName }}
-{{- end }}
-{{- with .Values.existingSecret }}
-existingSecret={{ . }}
 {{- end }}
 {{- end }}

@@ -2,7 +2,7 @@ apiVersion: apps/v1
 kind: StatefulSet
 metadata:
   {{- include "streamsocial.metadata" (list . "broker" "") | nindent 2 }}
-  # For checks.yaml and downgrade.yaml.
+  # For checks.yaml and rollback.yaml.
   annotations:
     streamsocial/controllers: {{ quote .Values.brokers.controllers }}
     streamsocial/cluster-id: {{ include "streamsocial.clusterId" . | quote }}

@@ -9,6 +9,9 @@
 {{- if not (regexMatch "^[a-z][a-z0-9-]{0,44}$" $name) }}
   {{- fail (printf "%q cannot begin the name of a service. Set nameOverride to at most 45 small letters, digits and hyphens, with a letter first" $name) }}
 {{- end }}
+{{- if not (kindIs "bool" .Values.logins.enabled) }}
+  {{- fail "set logins.enabled. To keep a cluster without authentication, add --set logins.enabled=false" }}
+{{- end }}
 {{- if lt (int $brokers.replicas) (int $brokers.controllers) }}
   {{- fail (printf "brokers.replicas must be at least %d, because so many brokers are voters. A new cluster can have brokers.controllers=1" (int $brokers.controllers)) }}
 {{- end }}
@@ -58,6 +61,6 @@
   {{- end }}
   {{- $protocol := get $running "streamsocial/protocol" }}
   {{- if and $protocol .spec.replicas (ne $protocol (include "streamsocial.protocol" $)) }}
-    {{- fail (printf "the brokers speak %s with each other, and cannot change that one by one. Check that you have passed your values. If all clients may wait, stop them first: kubectl -n %s scale statefulset %s --replicas 0" $protocol $.Release.Namespace $name) }}
+    {{- fail (printf "the brokers speak %s with each other, and cannot change that one by one. Check that you have passed your values; a cluster without authentication needs logins.enabled=false. If all clients may wait, stop them first: kubectl -n %s scale statefulset %s --replicas 0" $protocol $.Release.Namespace $name) }}
   {{- end }}
 {{- end }}

@@ -9,11 +9,6 @@ metadata:
     streamsocial/existing-secret: {{ .Values.existingSecret | default "" | quote }}
 spec:
   replicas: {{ $platform.replicas }}
-  {{- if include "streamsocial.upgradesOldChart" . }}
-  # Consumers of 0.5 must not read the events of newer gateways, so all old pods stop at once. Server-side apply cannot
-  # change the type to Recreate.
-  strategy: {type: RollingUpdate, rollingUpdate: {maxSurge: 0, maxUnavailable: 100%}}
-  {{- end }}
   selector: {matchLabels: {{ $labels }}}
   template:
     metadata:

@@ -38,10 +38,8 @@ spec:
             - {name: CLUSTER_ID, value: {{ include "streamsocial.clusterId" . | quote }}}
             - {name: PROTOCOL, value: {{ include "streamsocial.protocol" . | quote }}}
             - {name: STORAGE, value: {{ include "streamsocial.storage" . | quote }}}
-            - name: PLATFORM_UPDATE
-              value: {{ if not .Values.platform.enabled }}none{{ else if include "streamsocial.upgradesOldChart" . }}at-once{{ else }}rolling{{ end }}
-            - {name: CHECK_VALUES, value: {{ .Files.Get "files/check-values" | quote }}}
-            - {name: GUARDED_VALUES, value: {{ include "streamsocial.guardedValues" . | quote }}}
+            - {name: EXISTING_SECRET, value: {{ .Values.existingSecret | default "" | quote }}}
+            - {name: SERVER_PROPERTIES, value: {{ include "streamsocial.serverProperties" . | replace "$" "$$" | quote }}}
             - {name: SPREAD_VOTERS, value: {{ and .Values.racks.enabled .Values.racks.spreadVoters | default false | quote }}}
             - {name: NEW_PASSWORD_CHECKSUM, value: "{{ with $newPassword }}{{ sha256sum . }}{{ end }}"}
             - {name: POD_CHECKSUM, value: {{ include "streamsocial.brokerPod" . | sha256sum | quote }}}

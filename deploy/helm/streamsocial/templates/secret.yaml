@@ -1,16 +1,11 @@
 {{- if not .Values.existingSecret }}
 {{- $name := include "streamsocial.name" . }}
 {{- $secret := lookup "v1" "Secret" .Release.Namespace $name }}
-{{- $annotations := dig "metadata" "annotations" dict $secret }}
 {{- $new := include "streamsocial.newSecrets" . | fromJson }}
 
 {{- /* Helm deletes an existing object before it creates a hook, whoever owns it. */}}
 {{- if and $secret $new (ne (dig "metadata" "labels" "app.kubernetes.io/name" "" $secret) "streamsocial") }}
   {{- fail (printf "the secret %s was not created by this chart, and lacks %s. Add these entries, or name another secret in existingSecret" $name (keys $new | sortAlpha | join ", ")) }}
-{{- end }}
-{{- /* Before 0.6, the secret was part of each revision. Replacing it with kubectl drops the annotation. */}}
-{{- if and $secret (include "streamsocial.upgradesOldChart" .) (ne (get $annotations "helm.sh/resource-policy") "keep") }}
-  {{- fail (printf "this upgrade would delete the passwords. First run: kubectl -n %s annotate secret %s helm.sh/resource-policy=keep" .Release.Namespace $name) }}
 {{- end }}
 
 {{- if $new }}
