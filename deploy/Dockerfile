@@ -1,7 +1,7 @@
 # A small image with the programs. It runs a broker without root, with settings from KAFKA_* variables:
 #
 #   docker build -f deploy/Dockerfile -t streamsocial .
-#   docker run -p 127.0.0.1:9092:9092 streamsocial
+#   docker run -p 127.0.0.1:9092:9092 -e KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://localhost:9092 streamsocial
 #
 # It uses nothing of BuildKit, because Debian's Docker builds without it.
 

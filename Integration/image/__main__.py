@@ -92,9 +92,10 @@ def check_other_users() -> None:
 
 
 def check_service() -> None:
-    with DockerContainer(IMAGE).with_bind_ports(9092, 9092) as service:
+    container = DockerContainer(IMAGE).with_env("KAFKA_ADVERTISED_LISTENERS", "PLAINTEXT://localhost:9092")
+    with container.with_bind_ports(9092, 9092) as service:
         until(lambda: service.exec("health-check 9404 /health/ready").exit_code == 0, 60, "the image is healthy")
-        write_and_read("a service without variables", "localhost:9092")
+        write_and_read("a service container", "localhost:9092")
         tools, option = "/opt/kafka/bin", "--bootstrap-server localhost:9092"
         assert service.exec(f"{tools}/kafka-broker-api-versions.sh {option}").exit_code == 0
         assert service.exec(f"{tools}/kafka-broker-api-versions.sh --bootstrap-server localhost:1").exit_code != 0

@@ -56,8 +56,10 @@ def test_a_volume_in_the_images_own_place_comes_first(tmp_path):
     assert run_node(tmp_path, {OWN: "own", KAFKA: "kafka"}) == (["own"], True)
 
 
-def test_a_read_only_volume_is_reported(tmp_path):
-    assert run_node(tmp_path, {KAFKA: "kafka"}, f"mount -o remount,bind,ro {KAFKA}") == ([ANONYMOUS], True)
+def test_a_new_node_refuses_a_read_only_volume(tmp_path):
+    with pytest.raises(AssertionError, match=f"cannot write to the volume at {KAFKA}"):
+        run_node(tmp_path, {KAFKA: "kafka"}, f"mount -o remount,bind,ro {KAFKA}")
+    assert not list(tmp_path.rglob("meta.properties"))
 
 
 def test_no_empty_node_replaces_the_one_in_the_volume(tmp_path):

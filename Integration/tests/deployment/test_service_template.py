@@ -75,6 +75,18 @@ def test_a_service_waits_for_the_disk_of_any_log_directory(tmp_path: pathlib.Pat
     assert waits() == is_in_fstab
 
 
+@pytest.mark.skipif(sys.platform != "linux", reason="needs mountpoint")
+@pytest.mark.parametrize("noted", ["", "/proc"])
+def test_a_service_does_not_wait_for_a_wrong_setting(tmp_path: pathlib.Path, noted: str) -> None:
+    settings = tmp_path / "server.properties"
+    settings.write_text("log.dirs=${env:DISK}/kafka\n")
+    (tmp_path / "mount").write_text(noted)
+    variables = {"PATH": f"{BROKER.parent}:{os.defpath}", "STATE_DIRECTORY": str(tmp_path)}
+    words = [ROOT / "deploy/wait-for-disk", settings]
+    ended = subprocess.run(words, env=variables, capture_output=True, text=True, timeout=60, check=False)
+    assert ended.returncode == 1 and "log.dirs" in ended.stderr
+
+
 @pytest.mark.long
 @pytest.mark.embedded_only
 def test_it_runs_the_node_that_join_prepares_on_each_disk(start_cluster, port, tmp_path):
