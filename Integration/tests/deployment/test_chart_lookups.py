@@ -19,13 +19,15 @@ GROUPS = {
     "v1": ["Secret", "Pod", "ConfigMap", "Service"],
     "apps/v1": ["StatefulSet", "Deployment"],
     "policy/v1": ["PodDisruptionBudget"],
+    "networking.k8s.io/v1": ["NetworkPolicy"],
 }
 
 
 def discovery():
     pages = {"/api": {"versions": ["v1"]}, "/apis": {"groups": []}}
     for group, kinds in GROUPS.items():
-        resources = [{"name": f"{kind.lower()}s", "kind": kind, "namespaced": True} for kind in kinds]
+        plurals = {kind: f"{kind.lower()}s".replace("policys", "policies") for kind in kinds}
+        resources = [{"name": plurals[kind], "kind": kind, "namespaced": True} for kind in kinds]
         pages["/api/v1" if group == "v1" else f"/apis/{group}"] = {"groupVersion": group, "resources": resources}
         if group != "v1":
             versions = [{"groupVersion": group, "version": "v1"}]
