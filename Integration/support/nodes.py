@@ -8,6 +8,8 @@ from collections.abc import Iterable
 from .paths import BROKER
 from .processes import Family
 
+FSYNC = "log.flush.interval.messages"
+
 
 class Nodes:
     """Each node has a folder in `directory`, as with `up`. At the latest, the nodes end when this process does."""
@@ -22,9 +24,11 @@ class Nodes:
         return self.directory / f"broker-{node}" / name
 
     def configure(self, node: int, *lines: str) -> None:
-        """Writes server.properties, with the node's id and its folder `data`."""
+        """Writes server.properties, with the node's id and its folder `data`. It fsyncs only if `lines` say so."""
         self.path(node).mkdir(parents=True, exist_ok=True)
         own = [f"node.id={node}", f"log.dirs={self.path(node, 'data')}"]
+        if not any(FSYNC in line for line in lines):
+            own.append(f"{FSYNC}={2**63 - 1}")
         self.path(node, "server.properties").write_text("\n".join([*own, *lines]) + "\n")
 
     def launch(self, node: int, program: pathlib.Path = BROKER, before: Iterable[str] = ()) -> None:
