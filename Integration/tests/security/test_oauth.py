@@ -462,7 +462,8 @@ def test_the_platform_and_a_mirror_outlive_their_tokens(node, provider, start_cl
     file = client_file(tmp_path, provider, "brief")
     standby, port = start_cluster(), free_port()
     ok(PROGRAM, "topics", "create", "copied", "-b", node.open_servers)
-    ok(PROGRAM, "mirror", "create", "east", "--from", node.servers, "--source-config", file, "-b", standby.bootstrap)
+    source = ["--from", node.servers, "--source-config", file]
+    ok(PROGRAM, "mirror", "create", "east", *source, "--allow-open-access", "-b", standby.bootstrap)
     words = ["--port", str(port), "-b", node.servers, "--data-dir", tmp_path, "--command-config", file]
     process = subprocess.Popen([PLATFORM, "gateway", "--create-topics", *words], stdin=subprocess.DEVNULL)
     try:

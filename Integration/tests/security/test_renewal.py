@@ -190,7 +190,8 @@ class Programs:
 
     def give_mirror_its_login(self) -> None:
         source = ["--from", self.site.servers, "--source-config", self.site.client_file(self.login)]
-        ok(PROGRAM, "mirror", "create", "east", *source, "--topic", "copied", "-b", self.site.standby)
+        standby = ["--allow-open-access", "-b", self.site.standby]
+        ok(PROGRAM, "mirror", "create", "east", *source, "--topic", "copied", *standby)
 
     def check_that_all_work(self) -> None:
         name, before = next(NAMES), set(self.posted)

@@ -367,7 +367,7 @@ def test_a_mirrors_login_stays_out_of_the_bucket_and_can_be_given_again(buckets,
     cli(east, "topics", "create", "far", "-p", 1)
     ok(PROGRAM, "produce", "far", "--data-dir", east.directory, given="first\n")
     west = start_cluster("west", brokers=1, properties=bucket.properties() + QUICK)
-    mirror(west, "create", "east", "--from", east.bootstrap, "--source-config", file)
+    mirror(west, "create", "east", "--from", east.bootstrap, "--source-config", file, "--allow-open-access")
     mirror(west, "status", "east", "--wait")
     await_backup(west)
     assert bucket.holders(b"streamsocial.mirror.east.login") and not bucket.holders(password.encode())

@@ -14,7 +14,7 @@ package enum MirrorState: String, Sendable, CaseIterable {
 /// Apache Kafka keeps such settings without knowing them.
 package struct MirrorDefinition: Equatable, Sendable {
   package enum Field: String, Sendable, CaseIterable {
-    case state, servers, source, login, topics, exclude, groups, complete, rights, stale, brokers, users, stops
+    case state, servers, source, login, topics, exclude, groups, complete, rights, stale, brokers, users, stops, open
     /// Only the controller writes it, and it outlives the mirror. See `deletedOriginals`.
     case deleted
 
@@ -45,6 +45,16 @@ package struct MirrorDefinition: Equatable, Sendable {
   package var users: [String] = []
   /// The partitions that need an operator, each as a `StoredStop`.
   package var stops: [String] = []
+  /// The id of the source whose data the operator lets this cluster serve without its access control.
+  private var openSource = ""
+
+  package var allowsOpenAccess: Bool { !source.isEmpty && openSource == source }
+
+  package func allowingOpenAccess(to source: String) -> MirrorDefinition {
+    var mirror = self
+    mirror.openSource = source
+    return mirror
+  }
 
   /// Every address at which the source may answer, between commas.
   package var addresses: String {
@@ -72,6 +82,7 @@ package struct MirrorDefinition: Equatable, Sendable {
     (topics, excluded, groups) = (list(.topics), list(.exclude), list(.groups))
     (rights, users, brokers) = (list(.rights), list(.users), list(.brokers))
     (completeUntil, stale, stops) = (Int64(value(.complete)), list(.stale), list(.stops))
+    openSource = value(.open)
   }
 
   /// Sorted by name.
@@ -112,7 +123,9 @@ package struct MirrorDefinition: Equatable, Sendable {
       (.state, state.rawValue),
     ]
     let single: [(name: String, value: String?)] = texts.map { (Self.key(name, $0), $1.isEmpty ? nil : $1) }
-    return lists.flatMap { Self.settings(of: name, $0, $1) } + single
+    // It names its source, so an earlier mirror's value need not be removed.
+    let consent: [(name: String, value: String?)] = openSource.isEmpty ? [] : [(Self.key(name, .open), openSource)]
+    return lists.flatMap { Self.settings(of: name, $0, $1) } + consent + single
   }
 
   /// The settings that store one list in place of the list `before`.
@@ -156,7 +169,7 @@ package struct MirrorDefinition: Equatable, Sendable {
       case .state: .oneOf(MirrorState.allCases.map(\.rawValue))
       case .login: .password
       case .complete: .long(from: 0)
-      case .servers, .source: .string
+      case .servers, .source, .open: .string
       case .topics, .exclude, .groups, .rights, .stale, .brokers, .users, .stops, .deleted: .list
       }
     return Setting(key, rule, nil, .anyTime)

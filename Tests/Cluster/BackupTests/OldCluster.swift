@@ -28,8 +28,6 @@ final class OldCluster: ObjectStore, @unchecked Sendable {
   var disks: [Int: MemoryFileSystem] = [:]
   /// Whether the old cluster writes a report every 30 seconds.
   var runs = false
-  /// Whether the old cluster deletes forgotten trials of the store.
-  var tidies = false
   /// Lets requests of the restore fail.
   var failure: (ObjectRequest) -> ObjectFailure? = { _ in nil }
   /// The keys that the restore has read and written.
@@ -47,12 +45,15 @@ final class OldCluster: ObjectStore, @unchecked Sendable {
 
   // MARK: the backup
 
-  /// Adds a broker that is also a controller. Without a `file`, it is one of release 0.4.
-  func addNode(_ id: Int32, file: [String: String]?) throws {
+  /// Adds a broker that is also a controller. Without a `file`, the backup lacks its settings.
+  func addNode(_ id: Int32, file: [String: String]?, usesSASL: Bool = false) throws {
     let disk = UUID128(high: 9, low: UInt64(id))
     var broker = RegisterBrokerRecord()
     broker.brokerId = id
     broker.logDirs = [disk]
+    var listener = RegisterBrokerRecord.BrokerEndpoint()
+    listener.securityProtocol = 3
+    if usesSASL { broker.endPoints = [listener] }
     var address = RegisterControllerRecord.ControllerEndpoint()
     address.name = "CONTROLLER"
     address.host = "node-\(id)"
@@ -203,7 +204,6 @@ final class OldCluster: ObjectStore, @unchecked Sendable {
     } sleep: { [self] in
       now += $0.milliseconds
       if runs, $0 >= .seconds(30) { writeReport() }
-      if tidies { bucket.objects = bucket.objects.filter { !$0.key.hasPrefix("trial-") } }
     } reportProgress: { _ in
     }
     let founders = voters.map { "\($0)@node-\($0):2" }.joined(separator: ",")

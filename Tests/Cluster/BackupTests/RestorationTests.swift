@@ -123,19 +123,6 @@ import Wire
     #expect(try old.refusal() == .stillRuns(cluster: "old"))
   }
 
-  @Test func anIdleOldReleaseWithoutABackupIsNotTakenOver() throws {
-    let old = try OldCluster()
-    try old.addTopic("posts")
-    try old.changeManifest(of: "posts") { $0.writer = LeaderEpoch(2) }
-    old.tidies = true
-    #expect(throws: RestoreRefusal.stillRuns(cluster: "old")) { try old.restore() }
-    #expect(old.written.allSatisfy { $0.hasPrefix("trial-") })
-    old.tidies = false
-    try old.restore()
-    #expect(try old.restoredOffsets("posts") == [0, 1, 2])
-    #expect(!old.bucket.objects.keys.contains { $0.hasPrefix("trial-") })
-  }
-
   private func grownCluster() throws -> OldCluster {
     let old = try OldCluster()
     try old.addNode(1, file: ["controller.quorum.voters": "1@node-1:2"])

@@ -44,7 +44,7 @@ extension ActiveController {
     return zip(changes, fields).filter { change, place in
       guard let place, running.contains(place.mirror) else { return true }
       return switch place.field {
-      case .servers, .source, .login, .topics, .exclude, .groups: true
+      case .servers, .source, .login, .topics, .exclude, .groups, .open: true
       case .complete: change.value == nil
       case .state, .rights, .users, .stale, .stops, .brokers, .deleted: false
       }

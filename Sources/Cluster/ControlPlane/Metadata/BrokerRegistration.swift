@@ -96,3 +96,8 @@ extension ControllerNode {
       }.sorted { $0.name < $1.name })
   }
 }
+
+extension BrokerRegistration {
+  /// Whether a listener uses TLS or SASL.
+  package var hasSecureListener: Bool { listeners.contains { $0.securityProtocol != 0 } }
+}

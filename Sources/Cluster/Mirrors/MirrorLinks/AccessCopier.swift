@@ -26,6 +26,7 @@ final class AccessCopier {
   private var isBusy = false
   private var nextRound = Instant.zero
   private var turn = 0
+  private var sourceHasAuthorizer = false
   /// Since when each user's password should go.
   private var outdatedSince: [String: Instant] = [:]
 
@@ -112,6 +113,7 @@ final class AccessCopier {
       return
     }
     orders.problems = []
+    sourceHasAuthorizer = answer.rights != nil || answer.refusal != nil
     notes = []
     if answer.refusal == .denied {
       orders.complain("the mirror's principal needs Describe on the source's cluster, to list its groups and ACLs")
@@ -138,7 +140,7 @@ final class AccessCopier {
   private func copyRights(_ source: [AccessControlEntry], _ definition: MirrorDefinition, _ countdown: Countdown)
     -> Bool
   {
-    guard data.cluster.file.value(.authorizerClassName)?.text?.isEmpty == false else {
+    guard hasAuthorizer else {
       if !source.isEmpty { notes.append("this cluster has no authorizer, so the source's ACLs are not copied") }
       return true
     }
@@ -199,6 +201,18 @@ final class AccessCopier {
     }
     orders.send(request, countdown) { $0.results.map { ("the removal of a password", $0.errorCode, $0.errorMessage) } }
     return false
+  }
+
+  private var hasAuthorizer: Bool { data.cluster.file.value(.authorizerClassName)?.text?.isEmpty == false }
+
+  /// A sentence if this cluster lacks the source's access control, and the operator has not accepted that.
+  func openAccessProblem(_ definition: MirrorDefinition) -> String? {
+    guard definition.state.isCopying, !definition.allowsOpenAccess,
+      let broker = data.cluster.image.broker(data.cluster.nodeID)
+    else { return nil }
+    let source = AccessControl(hasAuthorizer: sourceHasAuthorizer, hasSecureListener: !definition.login.isEmpty)
+    let own = AccessControl(hasAuthorizer: hasAuthorizer, hasSecureListener: broker.hasSecureListener)
+    return source.dropped(by: own).map { "\(MirrorStatus.openAccess), because only the source uses \($0)" }
   }
 
   /// Names the users whose old passwords may still work. It needs only what is stored, and not the source.

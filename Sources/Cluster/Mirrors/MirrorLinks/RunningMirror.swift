@@ -166,6 +166,7 @@ final class RunningMirror {
     report.topicsAge = now.age(of: catalog.completeAt)
     report.problems =
       [link.problem, offsets.last?.problem].compactMap(\.self) + (isSteward ? catalog.problems + access.problems : [])
+    if isSteward, let problem = access.openAccessProblem(definition) { report.problems.append(problem) }
     if hasWaitedTooLong { report.problems += waits }
     report.localGroups = offsets.localGroups.sorted()
     report.allGroupShards = Int32(clamping: data.cluster.topic(named: InternalTopics.offsets)?.partitions.count ?? 0)

@@ -1,5 +1,6 @@
 import Machine
 import Primitives
+import Settings
 import Tiering
 
 /// Which backup a restore takes, and which objects the new cluster gets.
@@ -12,6 +13,7 @@ extension Restoration {
       [nil, target.cluster, earlier.findings.cluster].contains(cluster),
       earlier.findings.copiedFrom != nil || !makesCopy
     {
+      try requireAccessControl(of: earlier.findings)
       if agrees(with: earlier.findings), try !earlier.hasRun() { return earlier }
       // The restored cluster may run, and has stored no catalog of its own yet.
       try target.awaitSilence(configuration.sources)
@@ -24,8 +26,19 @@ extension Restoration {
     guard isInPlace || stored == nil else { throw RestoreRefusal.idIsTaken(target.cluster) }
     if isInPlace, stored != nil { try target.awaitSilence(configuration.sources) }
     var survey = try Survey(of: old, for: target)
+    try requireAccessControl(of: survey.findings)
     survey.findings.copiedFrom = isInPlace ? nil : address
     return try write(&survey, to: target, isInPlace: isInPlace, replacing: stored?.tag)
+  }
+
+  private func requireAccessControl(of old: RestoreFindings) throws {
+    // A node without a broker has no listener for clients.
+    let listeners = configuration.clientListeners
+    let own = AccessControl(
+      hasAuthorizer: configuration.hasAuthorizer,
+      hasSecureListener: listeners.isEmpty || listeners.contains { $0.securityProtocol != .plaintext })
+    guard !allowsOpenAccess, let dropped = old.accessControl.dropped(by: own) else { return }
+    throw RestoreRefusal.openAccess(configuration.nodeID, lacks: dropped)
   }
 
   /// Makes a new plan from the objects of an earlier one.
@@ -36,7 +49,7 @@ extension Restoration {
     return try write(&survey, to: earlier.bucket, isInPlace: true, replacing: earlier.stored.tag)
   }
 
-  /// Whether the options ask for nothing that an earlier plan lacks. A plan of release 0.4 does not name its nodes.
+  /// Whether the options ask for nothing that an earlier plan lacks. A stored plan may name no nodes.
   func agrees(with earlier: RestoreFindings) -> Bool {
     if keepsExpired, !earlier.expiringTopics.isEmpty { return false }
     if readsAll, !earlier.unreadTopics.isEmpty { return false }

@@ -21,6 +21,8 @@ package struct Restoration {
   package var allNodes: [BrokerConfiguration] = []
   /// Whether to go on without objects that are missing or damaged.
   package var allowsLoss = false
+  /// Whether the node may lack the old cluster's access control.
+  package var allowsOpenAccess = false
   /// Whether the old objects may stay behind. With a `source`, they always do.
   package var makesCopy = false
   /// Whether to check the records of all tiered topics.

@@ -37,7 +37,8 @@ extension RestoreFindings {
       "groups_ahead": groupsAhead.sorted().json, "unread_topics": unreadTopics.json,
       "unknown_folders": unknownFolders.json, "uses_spare_catalog": usesSpareCatalog.json,
       "rewound_share_groups": rewoundShareGroups.sorted().json, "share_groups_ahead": shareGroupsAhead.sorted().json,
-      "data_loss": losses.json,
+      "data_loss": losses.json, "had_authorizer": accessControl.hasAuthorizer.json,
+      "had_secure_listener": accessControl.hasSecureListener.json,
     ]
   }
 
@@ -61,6 +62,8 @@ extension RestoreFindings {
     missingLines = json.words("missing_lines")
     expiringTopics = json.words("expiring_topics")
     hasRights = json["has_rights"]?.bool ?? false
+    accessControl.hasAuthorizer = json["had_authorizer"]?.bool ?? hasRights
+    accessControl.hasSecureListener = json["had_secure_listener"]?.bool ?? false
     nodes.brokers = json.rows("brokers").map { BrokerID(Int32(clamping: $0.integer ?? 0)) }
     nodes.voters = json.rows("voters").map { row in
       QuorumVoter(

@@ -1,6 +1,7 @@
 import BackupRounds
 import Primitives
 import Redundancy
+import Settings
 
 /// What a restore has found in the bucket. Moments are milliseconds since 1970.
 package struct RestoreFindings: Equatable, Sendable {
@@ -50,6 +51,8 @@ package struct RestoreFindings: Equatable, Sendable {
   /// The topics with records that are older than their retention.
   package var expiringTopics: [String] = []
   package var hasRights = false
+  /// That of the old cluster.
+  var accessControl = AccessControl(hasAuthorizer: false, hasSecureListener: false)
 
   /// Later commits of groups are taken back. Nil if they stay.
   var groupsReturnTo: Int64?

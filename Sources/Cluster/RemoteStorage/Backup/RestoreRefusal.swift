@@ -29,6 +29,8 @@ package enum RestoreRefusal: Error, Equatable, Sendable {
   /// The node's file does not say who the voters are, and they are not the old ones.
   case unknownVoters(BrokerID)
   case unknownBrokers
+  /// The node lacks this protection, which the old cluster had.
+  case openAccess(BrokerID, lacks: String)
   /// Objects are missing or damaged.
   case loss(RestoreFindings)
   /// The store refuses a request for the partition, for example because it has archived an object.

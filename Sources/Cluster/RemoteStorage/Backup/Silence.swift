@@ -19,33 +19,10 @@ extension BucketTool {
       "Waiting \(wait.milliseconds / 1000 + 1) s to see that the old cluster no longer writes to the bucket")
     bench.sleep(wait)
     guard try tags(in: layout.root) == before else { throw RestoreRefusal.stillRuns(cluster: cluster) }
-    if before["owner"] == nil, try hasRunAfterItsCatalog() { try awaitNoTidying() }
-  }
-
-  /// Whether a manifest has a later leader than the catalog knows, as after the restart that turns a backup off.
-  private func hasRunAfterItsCatalog() throws -> Bool {
-    try (catalog()?.partitions ?? []).contains {
-      try manifest(of: $0.id)?.writer ?? .none > $0.registration.leaderEpoch
-    }
-  }
-
-  /// An idle cluster of release 0.4 without a backup writes nothing. But it deletes a forgotten trial of the store
-  /// within three minutes, so this leaves one.
-  private func awaitNoTidying() throws {
-    let key = "trial-" + String(UInt64(clamping: bench.now()), radix: 16)
-    let seconds = 200
-    bench.reportProgress(
-      "The old cluster has run after its last backup. Waiting \(seconds) s to see that no cluster uses this address")
-    try perform(.put(key, [0]))
-    for _ in 0..<seconds / 5 {
-      bench.sleep(.seconds(5))
-      guard try get(key) != nil else { throw RestoreRefusal.stillRuns(cluster: cluster) }
-    }
-    try perform(.delete(key))
   }
 
   /// A cluster writes its heartbeat every ten seconds, or twice in an interval of its backup if that is more often.
-  /// Release 0.4 had only its reports.
+  /// A bucket without an owner object has only the reports.
   private func maxRetryDelay(_ own: SettingSources, hasHeartbeat: Bool) throws -> TimeSpan {
     let last = try report()
     let files = try objects(in: layout.settings).compactMap { StoredSettings($0) }.map {

@@ -42,6 +42,10 @@ struct Survey {
     findings.missingSecrets = MissingSecret.all(in: backup.image)
     findings.usesSpareCatalog = backup.isSpare
     findings.hasRights = !backup.image.security.acls.entries.isEmpty
+    findings.accessControl = AccessControl(
+      hasAuthorizer: findings.hasRights
+        || files.values.contains { $0.values[Setting.authorizerClassName.name]?.isEmpty == false },
+      hasSecureListener: backup.image.brokers.values.contains(where: \.hasSecureListener))
     findings.dataLoss = try source.losses(of: backup.image)
     let backedUp = backup.partitions.filter { isBackedUp($0.name.topic) }.map(\.id) + [BackupReport.catalog]
     isBehind = backedUp.compactMap { report.reached[$0]?.at }.contains { $0 <= disabledAt }
@@ -51,6 +55,7 @@ struct Survey {
     findings.catalogAt = findings.catalogAt ?? earlier.catalogAt
     findings.missingSecrets = earlier.missingSecrets
     if report.writtenAt == 0 { findings.dataLoss = earlier.dataLoss }
+    findings.accessControl = earlier.accessControl
     findings.keptSettings = earlier.keptSettings
     findings.missingLines = earlier.missingLines
   }

@@ -13,10 +13,12 @@ package struct StoredSettings: Equatable, Sendable {
   /// The names of the settings that say where the node stands in its cluster.
   package static let place = [Setting.nodeID, .brokerID, .processRoles, .controllerQuorumVoters].map(\.name)
 
-  /// Takes the defaults for topics, the node's place, and all numbers and switches. Other texts may be secret.
+  /// Takes the defaults for topics, the node's place, its authorizer, and all numbers and switches. Other texts may
+  /// be secret.
   package init(file: [String: String]) {
     values = file.filter { name, text in
       if Self.topicDefaults.contains(name) || Self.place.contains(name) { return true }
+      if name == Setting.authorizerClassName.name { return true }
       let value = BrokerSettings.table[name]?.usable(text)
       return value?.number != nil || value?.flag != nil
     }

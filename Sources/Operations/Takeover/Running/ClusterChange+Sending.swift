@@ -12,7 +12,8 @@ extension ClusterChange {
     case .define(let definition, isRunning: true):
       // The other fields are the brokers'. Without the state, it cannot start a mirror that has just ended.
       let chosen: [MirrorDefinition.Field] =
-        [.servers, .source, .login, .topics, .exclude, .groups] + (definition.completeUntil == nil ? [.complete] : [])
+        [.servers, .source, .login, .topics, .exclude, .groups, .open]
+        + (definition.completeUntil == nil ? [.complete] : [])
       let keys = chosen.map { MirrorDefinition.key(definition.name, $0) }
       try orders.alterWithTicket([(.cluster, definition.settings.filter { keys.contains($0.name) })])
     case .state(let state, let mirror):

@@ -13,6 +13,7 @@ enum BucketCommands {
     "broker-ids", "1,2,3", help: "The new cluster's brokers; by default the old ones, or else the voters in the file")
   private static let check = Option.flag("check", help: "Only read the whole backup, and say what a restore would give")
   private static let allowLoss = Option.flag("allow-loss", help: "Go on without objects that are missing or damaged")
+  private static let allowOpenAccess = OpenAccess.option
   private static let readAll = Option.flag("read-all", help: "Look for damage in all tiered topics, beyond 1 GiB")
   private static let keepExpired = Option.flag(
     "keep-expired", help: "Give retention.ms=-1 to topics whose records have expired by now")
@@ -29,7 +30,7 @@ enum BucketCommands {
       """,
     options: [
       config.spec, check.spec, from.spec, cluster.spec, brokerIDs.spec, allowLoss.spec, readAll.spec, keepExpired.spec,
-      copy.spec, SharedOptions.output.spec,
+      copy.spec, allowOpenAccess.spec, SharedOptions.output.spec,
     ] + SharedOptions.cluster,
     examples: [
       Example("streamsocial restore --check", "changes nothing, and the cluster may run"),
@@ -88,6 +89,7 @@ enum BucketCommands {
     }
     let flags = [
       (BucketCommand.Flag.allowLoss, allowLoss), (.readAll, readAll), (.keepExpired, keepExpired), (.copy, copy),
+      (.allowOpenAccess, allowOpenAccess),
     ]
     for (flag, option) in flags where arguments[option] {
       command.flags.insert(flag)

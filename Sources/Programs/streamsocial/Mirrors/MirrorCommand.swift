@@ -88,6 +88,10 @@ enum MirrorCommand {
         "mirror create \(status.name) --from \(Shell.word(status.servers)) --source-config FILE_FOR_THE_SOURCE"
       lines.append("To give it credentials: \(place.command(words))")
     }
+    if status.dropsAccessControl {
+      let words = "mirror create \(status.name) --from \(Shell.word(status.servers))\(login) --\(AccessControl.waiver)"
+      lines.append("Secure this cluster (docs/guides/security.md). To accept open access: \(place.command(words))")
+    }
     if let row = status.partitions.first(where: { $0.problem == .deleted }) {
       lines.append("To delete the mirror topic, too: \(place.command("topics delete \(row.topic)"))")
     }

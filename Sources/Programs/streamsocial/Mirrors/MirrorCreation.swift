@@ -35,7 +35,7 @@ enum MirrorCreation {
     positionals: [MirrorSession.mirror],
     options: [
       from.spec, MirrorSession.sourceConfig.spec, topics.spec, excluded.spec, groups.spec, rejoins.spec, discards.spec,
-      file.spec, quick.spec, keepsDeleted.spec,
+      file.spec, quick.spec, keepsDeleted.spec, OpenAccess.option.spec,
     ] + MirrorSession.options,
     examples: [
       Example(
@@ -71,6 +71,7 @@ enum MirrorCreation {
       definition.login = try ClientSecurity.portable(file: arguments[MirrorSession.sourceConfig])
     }
     let source = try await session.source(at: definition.servers)
+    definition = try await OpenAccess(session).admit(definition, from: source.cluster)
     var pair = try await session.pair(with: source)
     guard arguments[rejoins] else {
       let enrolment = try pair.run(Enrolment(definition))

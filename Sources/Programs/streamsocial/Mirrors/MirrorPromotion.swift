@@ -16,13 +16,14 @@ enum MirrorPromotion {
       Records that were not copied yet stay at the source, and open transactions are aborted. If the source still runs,
       use `mirror switch`, which loses nothing.
       """,
-    positionals: [MirrorSession.mirror], options: MirrorSession.options,
+    positionals: [MirrorSession.mirror], options: [OpenAccess.option.spec] + MirrorSession.options,
     examples: [Example("streamsocial mirror promote east", "says up to which moment all records are here")], run: run)
 
   @Sendable private static func run(_ arguments: Arguments) async throws -> ExitCode {
     let session = try MirrorSession(arguments)
     let definition = try await session.definition()
     if !definition.state.isCopying { try await refuseIfReplaced(session) }
+    try await OpenAccess(session).admitPromotion()
     let pair = try await session.pair(with: nil)
     guard let outcome = try pair.run(Promotion(definition)).outcome else { throw session.unknown }
     var lines = claim(outcome) + limits(outcome, definition)

@@ -58,17 +58,17 @@ struct MirrorSession {
   }
 
   /// Whether this command reaches its cluster with TLS or SASL.
-  static var isSecure: Bool {
-    let own = ClientSecurity.ofThisProcess
-    return own.isEncrypted || own.credentials != nil || own.usesTokens
+  static var isSecure: Bool { ClientSecurity.ofThisProcess.isSecure }
+
+  func sourceSecurity() throws -> ClientSecurity {
+    arguments.has(Self.sourceConfig) ? try ClientSecurity(file: arguments[Self.sourceConfig]) : ClientSecurity()
   }
 
   typealias Source = (cluster: RemoteCluster, member: ClusterPair.Member)
 
   /// Connects to the source with `--source-config`, never with the login for this cluster.
   func source(at servers: String) async throws -> Source {
-    let security =
-      arguments.has(Self.sourceConfig) ? try ClientSecurity(file: arguments[Self.sourceConfig]) : ClientSecurity()
+    let security = try sourceSecurity()
     let source = RemoteCluster(servers: servers, timeout: SharedOptions.patience(arguments), security: security)
     let login = typed(Self.sourceConfig, as: "command-config")
     do {
@@ -132,6 +132,11 @@ struct MirrorSession {
   }
 
   static func notes(_ sentences: [String]) -> [String] { sentences.map { "Note: \($0)." } }
+}
+
+extension ClientSecurity {
+  /// Whether it uses TLS or SASL.
+  var isSecure: Bool { isEncrypted || credentials != nil || usesTokens }
 }
 
 extension MirrorStatus {

@@ -40,7 +40,7 @@ enum MirrorSwitch {
     positionals: [MirrorSession.mirror],
     options: [
       MirrorSession.sourceConfig.spec, aborts.spec, writersStopped.spec, noReverse.spec, nameThere.spec,
-      serversThere.spec, configThere.spec, keepsDeleted.spec, quick.spec,
+      serversThere.spec, configThere.spec, keepsDeleted.spec, quick.spec, OpenAccess.option.spec,
     ] + MirrorSession.options,
     examples: [
       Example("streamsocial mirror switch east", "then restart your clients with this cluster's address"),
@@ -64,6 +64,9 @@ enum MirrorSwitch {
     options.keepsDeleted = arguments[keepsDeleted]
     options.depth = arguments[quick] ? .newest : .everything
     let reverse = options.aborts ? nil : try await reverseDefinition(of: definition, session, source.cluster)
+    if definition.state.isCopying, !options.aborts {
+      _ = try await OpenAccess(session).admit(definition, from: source.cluster)
+    }
     let clusters: [RemoteCluster] = options.aborts ? [] : [source.cluster, session.cluster]
     let (losses, areLossesKnown) = await lostRanges(of: definition, in: clusters)
     let outcome = try pair.run(Switchover(definition, options, timeoutMilliseconds: pair.timeoutMilliseconds)).outcome
@@ -167,7 +170,7 @@ enum MirrorSwitch {
         "the source needs credentials to follow this cluster: add --reverse-config FILE, or --no-reverse",
         path: arguments.path)
     }
-    return reverse
+    return try await OpenAccess(session).admit(reverse: reverse, at: source)
   }
 
   private static func follow(_ reverse: MirrorDefinition, _ pair: ClusterPair, _ session: MirrorSession)

@@ -21,6 +21,7 @@ package struct BucketCommand {
 
   package enum Flag: String {
     case allowLoss = "--allow-loss"
+    case allowOpenAccess = "--allow-open-access"
     case copy = "--copy"
     case check = "--check"
     case readAll = "--read-all"
@@ -140,6 +141,7 @@ package struct BucketCommand {
     restoration.address = old.url
     restoration.cluster = values[.cluster]
     restoration.allowsLoss = flags.contains(.allowLoss)
+    restoration.allowsOpenAccess = flags.contains(.allowOpenAccess)
     restoration.makesCopy = flags.contains(.copy)
     restoration.readsAll = flags.contains(.readAll)
     restoration.keepsExpired = flags.contains(.keepExpired)
@@ -168,7 +170,7 @@ package struct BucketCommand {
     guard let findings = try restorations.map({ try $0.run() }).last else { return }
     show(findings.json(command: text.command(giving:)), text.report(findings))
     warnOfOtherBackups(restorations[0], findings, text)
-    for line in try text.nextSteps(after: findings, on: nodes) { Terminal.printError(line) }
+    for line in try text.nextSteps(after: findings) { Terminal.printError(line) }
   }
 
   private func warnOfOtherBackups(_ restoration: Restoration, _ findings: RestoreFindings, _ text: RestoreText) {

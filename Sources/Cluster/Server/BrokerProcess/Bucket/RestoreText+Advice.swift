@@ -9,13 +9,8 @@ import Settings
 extension RestoreText {
   private var isUp: Bool { if case .up = command.origin { true } else { false } }
 
-  func nextSteps(after findings: RestoreFindings, on nodes: [BrokerConfiguration]) throws -> [String] {
+  func nextSteps(after findings: RestoreFindings) throws -> [String] {
     var lines: [String] = []
-    for open in nodes where findings.hasRights && !open.hasAuthorizer {
-      lines.append(
-        "warning: the backup has ACLs, but node \(open.nodeID) has no authorizer, so everybody may do everything "
-          + "there. " + (isUp ? "Give `up` the option --secure" : "Set authorizer.class.name before it starts"))
-    }
     if let address = findings.copiedFrom {
       let original = Self.folder(of: findings.cluster, in: try BucketSettings(node.sources, url: address))
       let copy = Self.folder(of: findings.newCluster, in: try BucketCommand.bucket(of: node))
@@ -126,6 +121,15 @@ extension RestoreText {
         + "controllers in controller.quorum.voters of every node"
     case .unknownBrokers:
       return "brokers and controllers are separate here, so name the brokers' ids with --broker-ids"
+    case .openAccess(let id, let dropped):
+      let remedy =
+        isUp
+        ? "Repeat the command with --secure and the bucket's --broker-property options"
+        : "Give it the old nodes' security settings, and repeat the command"
+      return """
+        the old cluster used \(dropped), but node \(id) does not, so anybody who reaches it would have every record. The node was not restored.
+        \(remedy). To accept open access: \(again) --allow-open-access
+        """
     case .loss(let findings):
       return records(findings).joined(separator: "\n")
         + "\nNothing was restored. Put these objects back, or go on without their records: \(again) --allow-loss"

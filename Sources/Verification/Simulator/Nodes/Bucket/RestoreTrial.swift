@@ -77,6 +77,7 @@ final class RestoreTrial {
       return try storm.runCommand(on: host, of: cluster) { bench in
         var restoration = Restoration(try cluster.configuration(index), backup, bench)
         restoration.allowsLoss = !workload.swallowed.isEmpty
+        restoration.allowsOpenAccess = storm.world.actions.contains(.loseSettings)
         return try restoration.run()
       }
     }
