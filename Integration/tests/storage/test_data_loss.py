@@ -225,6 +225,34 @@ def test_a_restore_records_the_ranges_that_it_skips(start_cluster, buckets):
     assert lost_ranges(cluster.status()) == lost_ranges(next_backup(cluster)) == [("posts", 0, 2)]
 
 
+def test_an_emptied_segment_of_a_compacted_topic_is_a_loss(start_cluster):
+    cluster = start_cluster(brokers=1, tolerates_loss=True)
+    cli(cluster, "topics", "create", "state", "-p", 1, "-c", "cleanup.policy=compact", "-c", "segment.ms=1")
+    for key in ("ada", "bob"):
+        ok("kcat", "-P", "-K:", "-b", cluster.bootstrap, "-t", "state", given=f"{key}:1\n")
+    folder = cluster.log_directory(1) / "state-0"
+    until(lambda: len(list(folder.glob("*.log"))) > 1, 30, "the first segment has ended")
+    cluster.down()
+    first, second, *_ = sorted(folder.glob("*.log"))
+    first.write_bytes(b"")
+    cluster.up()
+    assert lost_ranges(final_losses(cluster)) == [("state", 0, int(second.stem) - 1)]
+
+
+def test_a_second_mount_of_the_same_file_system_is_no_power_loss(scratch):
+    """Each mount namespace has mounts of its own, and systemd and containers make one at every start."""
+    with SmallDisk(scratch / "mounted", "200m") as disk, Cluster(disk.place / "cluster", brokers=1) as cluster:
+        with_posts(cluster)
+        cluster.family.end()
+        ok("mount", "--bind", disk.place, disk.place)
+        try:
+            cluster.up()
+            assert read(cluster) == ["pay100", "pay200", "pay300"]
+            assert cluster.status()["data_loss"] == []
+        finally:
+            ok("umount", "--lazy", disk.place)
+
+
 def test_a_repair_waits_for_space_on_a_full_disk(scratch):
     directory = scratch / "full"
     with SmallDisk(directory / "broker-1" / "data", "100m") as disk, Cluster(directory, brokers=1) as cluster:

@@ -94,6 +94,8 @@ public final class LogDirectory {
     try write(Self.cleanShutdownFile, "{\"version\":0,\"brokerEpoch\":\(brokerEpoch)}")
   }
 
+  package var hasCleanShutdown: Bool { fileSystem.exists(path + "/" + Self.cleanShutdownFile) }
+
   static let cleanShutdownFile = ".kafka_cleanshutdown"
 
   /// The epoch of the clean shutdown after which a restored directory was copied, or `none`. Nil without a marker.

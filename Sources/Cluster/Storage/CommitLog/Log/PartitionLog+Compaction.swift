@@ -83,7 +83,6 @@ extension PartitionLog {
       cleaner.goOn()
       return true
     case .finished:
-      listSegments()
       cleanedUpTo = max(cleanedUpTo, cleaner.end)
       return false
     case .failed(let error):
@@ -111,6 +110,8 @@ extension PartitionLog {
       cleaner.discard()
       return false
     }
+    // The cleaner's next step makes this durable, before any segment is replaced.
+    unlistSegments()
     try afterFailureStop { () throws(LogError) in try segment.renameLog(ending: ".swap") }
     replacement = SegmentReplacement(segment: segment, sources: cleaner.group.map(\.segment))
     cleaner.phase = .published
@@ -154,6 +155,7 @@ extension PartitionLog {
       // Retention may have deleted it already.
       if fileSystem.exists(replacement.segment.file.path) { try replacement.segment.renameLog(ending: "") }
     }
+    listSegments()
   }
 
   /// Compacts the log at once on this thread, with as many passes as needed. Returns the number of saved bytes.

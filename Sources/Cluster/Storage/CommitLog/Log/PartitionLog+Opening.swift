@@ -27,9 +27,9 @@ extension PartitionLog {
     let opener = LogOpener(directory: directory, config: config, fileSystem: fileSystem, now: now)
     var segments = try opener.segments()
     if !wasCleanShutdown { try opener.redirtyUnflushed(segments, recoveryPoint: recoveryPoint) }
-    try opener.removeOrphans(
-      beside: &segments, isDamage: recovery.repairs && (wasCleanShutdown || recovery.isIntact),
-      isListed: recovery.isListed)
+    let isComplete = wasCleanShutdown || recovery.isIntact
+    try opener.removeOrphans(beside: &segments, isDamage: recovery.repairs && isComplete)
+    try opener.compareWithList(&segments, recoveryPoint: recoveryPoint, isComplete: isComplete, recovery)
     if segments.isEmpty {
       segments = [try opener.makeSegment(at: logStartOffset ?? .zero)]
     }
@@ -94,6 +94,9 @@ extension PartitionLog {
     try log.loadProducers(
       trustedUpTo: found.firstScanned.map { segments[$0].baseOffset } ?? log.logEndOffset,
       rebuilding: found.firstScanned.map { Set(segments[$0...].map(\.baseOffset)) } ?? [])
+    if recovery.repairs, log.segments.count > 1, opener.knownSegments != SegmentList.entries(of: log.segments) {
+      log.listSegments()
+    }
     return log
   }
 

@@ -98,7 +98,12 @@ extension PartitionLog {
   }
 
   /// Call it when segments were added or removed. While a list is missing, a lost segment may go unnoticed.
-  func listSegments() { SegmentList(directory: directory, fileSystem: fileSystem).write(segments) }
+  func listSegments() {
+    if replacement == nil { SegmentList(directory: directory, fileSystem: fileSystem).write(segments) }
+  }
+
+  /// Call it before a closed segment becomes shorter.
+  func unlistSegments() { SegmentList(directory: directory, fileSystem: fileSystem).remove() }
 
   func makeSegment(at offset: Offset, now: Int64) throws(LogError) -> LogSegment {
     // The rest of the earlier segment is synced soon. Counted here, it would make this segment's first part too small.

@@ -13,6 +13,8 @@ final class LogOpener {
   let openFiles = OpenFiles(limit: 4)
   /// The names of the folder's files. Nil if they must be listed.
   private var listed: [String]?
+  /// The content of the log's `SegmentList`.
+  private(set) var knownSegments: [SegmentList.Entry] = []
   var damage: DamageNote { DamageNote(directory: directory, fileSystem: fileSystem) }
 
   init(directory: String, config: LogConfig, fileSystem: any FileSystem, now: Int64) {
@@ -51,9 +53,8 @@ final class LogOpener {
   }
 
   /// Removes indexes without a log file. After a power failure, the log file may not have reached the disk. Otherwise
-  /// it is damage (`isDamage`), because a segment's log file is always removed last. It is also damage if none of a
-  /// segment's files is left, but the log's list names it.
-  func removeOrphans(beside segments: inout [LogSegment], isDamage: Bool, isListed: Bool) throws(LogError) {
+  /// it is damage (`isDamage`), because a segment's log file is always removed last.
+  func removeOrphans(beside segments: inout [LogSegment], isDamage: Bool) throws(LogError) {
     var bases = Set(segments.map(\.baseOffset))
     for name in try names() {
       for suffix in [".index", ".timeindex", ".txnindex"] {
@@ -68,12 +69,33 @@ final class LogOpener {
         try unlink(name)
       }
     }
+  }
+
+  /// Records as damage the segments that the log's list names, but that are missing or too short.
+  ///
+  /// - Parameter isComplete: whether no power failure has happened. Otherwise a missing segment may be one that was
+  ///   being deleted, and only those below the recovery point are known to have had their size on the disk.
+  func compareWithList(
+    _ segments: inout [LogSegment], recoveryPoint: Offset, isComplete: Bool, _ recovery: LogRecovery
+  ) throws(LogError) {
     guard try names().contains(SegmentList.name) else { return }
-    let lost = SegmentList(directory: directory, fileSystem: fileSystem).read().filter { !bases.contains($0) }
-    guard !lost.isEmpty else { return }
-    if isDamage, isListed { for base in lost { try noteLoss(of: base, among: &segments) } }
-    // The records may come back in other segments.
+    knownSegments = SegmentList(directory: directory, fileSystem: fileSystem).read()
+    let sizes = Dictionary(segments.map { ($0.baseOffset, $0.size) }) { $1 }
+    let harmed = knownSegments.filter { sizes[$0.baseOffset] ?? -1 < $0.size }.map(\.baseOffset)
+    guard !harmed.isEmpty else { return }
+    for base in harmed where recovery.repairs && recovery.isListed {
+      if let index = segments.firstIndex(where: { $0.baseOffset == base }) {
+        guard index + 1 < segments.count else { continue }
+        let (next, limit) = (try segments[index].nextOffset().next, segments[index + 1].baseOffset)
+        if (base..<limit).contains(next), isComplete || limit <= recoveryPoint { try damage.add(next..<limit) }
+      } else if isComplete {
+        try noteLoss(of: base, among: &segments)
+      }
+    }
+    // The records may come back in other segments, so no power failure may bring this list back.
+    knownSegments = []
     try unlink(SegmentList.name)
+    try io { () throws(FileError) in try fileSystem.syncDirectory(directory) }
   }
 
   /// Records that the segment at `base` is missing. If it was the first one, creates it again without records.

@@ -98,6 +98,7 @@ extension PartitionLog {
     try checkUsable()
     guard patch.generation == truncations, !isMending, replacement == nil else { return false }
     for run in patch.runs where try !canVacate(run) { return false }
+    unlistSegments()
     try afterFailureStop { () throws(LogError) in
       for run in patch.runs {
         let index = segmentIndex(for: run.lowerBound)
