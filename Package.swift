@@ -129,7 +129,7 @@ let controlPlane: [Target] = part(
       "Quorum",
       [
         "Primitives", "Machine", "BrokerMetrics", "Wire", "Records", "Settings", "Security", "Metadata", "CommitLog",
-        "Consensus", "Controller", "Peers",
+        "Consensus", "Controller", "Peers", "JSON",
       ], settings: testable),
     library("Controller", ["Primitives", "Wire", "Settings", "Security", "Metadata", "Histories"], settings: testable),
     library("Metadata", ["Primitives", "Wire", "Settings", "Security"], settings: testable),

@@ -132,3 +132,19 @@ import Testing
   } while birth != nil && files.birth(of: "\(root)/backup/quorum-state") == birth
   #expect(copy.isCopy && !original.isCopy)
 }
+
+/// Goal: a node knows that Apache Kafka has used its directory, and keeps the vote that it stored.
+@Test func apacheKafkasFileIsRecognized() throws {
+  let files = MemoryFileSystem()
+  let file = QuorumStateFile(path: "quorum-state", files: files, voters: [BrokerID(1)])
+  let text = """
+    {"clusterId": "", "leaderId": -1, "leaderEpoch": 7, "votedId": 2, "appliedOffset": 0,
+     "currentVoters": [{"voterId": 1}, {"voterId": 2}], "data_version": 0}
+    """
+  try files.replace("quorum-state", with: Array(text.utf8), durable: true)
+  let state = QuorumState(epoch: LeaderEpoch(7), leaderID: nil, votedFor: ReplicaKey(id: BrokerID(2)))
+  #expect(try file.read() == state && file.isApacheKafkas)
+  #expect(throws: QuorumStateError.self) { try file.checkVoters() }
+  try file.write(state)
+  #expect(!file.isApacheKafkas)
+}

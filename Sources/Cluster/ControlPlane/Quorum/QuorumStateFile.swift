@@ -1,4 +1,5 @@
 import Consensus
+import JSON
 import Machine
 import Primitives
 import Records
@@ -39,17 +40,16 @@ package struct QuorumStateFile {
     }
     // A file that is far too long is damaged.
     let text = String(decoding: content ?? [], as: UTF8.self)
-    // Apache Kafka's file has no checksum, but ends in the same way.
-    let checksum = Self.number("checksum", in: text)
-    guard checksum == nil || checksum == Self.checksum(of: text), Self.number("data_version", in: text) != nil,
-      text.last(where: { !$0.isWhitespace }) == "}",
-      let epoch = Self.number("leaderEpoch", in: text).flatMap({ Int32(exactly: $0) }), epoch >= 0,
-      let leader = Self.number("leaderId", in: text).flatMap({ Int32(exactly: $0) }),
-      let voted = Self.number("votedId", in: text).flatMap({ Int32(exactly: $0) })
+    // Apache Kafka's file has no checksum.
+    guard let json = try? JSON(parsing: text), json["checksum"]?.integer == nil || Self.isSealed(json, text),
+      json["data_version"]?.integer != nil,
+      let epoch = json["leaderEpoch"]?.integer.flatMap({ Int32(exactly: $0) }), epoch >= 0,
+      let leader = json["leaderId"]?.integer.flatMap({ Int32(exactly: $0) }),
+      let voted = json["votedId"]?.integer.flatMap({ Int32(exactly: $0) })
     else { return QuorumState(isIncomplete: true) }
     return QuorumState(
       epoch: LeaderEpoch(epoch), leaderID: leader >= 0 ? BrokerID(leader) : nil,
-      votedFor: voted >= 0 ? ReplicaKey(id: BrokerID(voted)) : nil, isIncomplete: text.contains(Self.incomplete))
+      votedFor: voted >= 0 ? ReplicaKey(id: BrokerID(voted)) : nil, isIncomplete: json["incomplete"]?.bool == true)
   }
 
   /// The newest epoch that a record of the log can have: an epoch is stored before its first record is written. Nil if
@@ -83,7 +83,7 @@ package struct QuorumStateFile {
   package func backUpVoters() throws(FileError) {
     let text = "{\(Self.field(of: voters))"
     let sealed = "\(text)\(Self.checksumField)\(Self.checksum(of: text))}"
-    guard voters.count > 1 || files.exists(votersPath), soundText(at: votersPath) != sealed else { return }
+    guard voters.count > 1 || files.exists(votersPath), self.text(at: votersPath) != sealed else { return }
     try files.replace(votersPath, with: Array(sealed.utf8), durable: true)
   }
 
@@ -96,27 +96,15 @@ package struct QuorumStateFile {
 
   /// Empty if both files are missing or damaged. Apache Kafka's file has no checksum, and is never incomplete.
   private var storedVoters: [BrokerID] {
-    guard soundText != nil || (try? read())?.isIncomplete == false,
-      let bytes = try? files.contents(of: path, limit: 1 << 20)
-    else { return Self.voters(in: soundText(at: votersPath) ?? "") }
-    return Self.voters(in: String(decoding: bytes, as: UTF8.self))
-  }
-
-  private static func voters(in text: String) -> [BrokerID] {
-    guard let start = text.firstRange(of: "\"currentVoters\":[")?.upperBound,
-      let end = text[start...].firstIndex(of: "]")
-    else { return [] }
-    let ids = text[start..<end].split(separator: "}").compactMap { Self.number("voterId", in: String($0)) }
-    return ids.map { BrokerID(Int32(clamping: $0)) }
+    let isUsable = sound(at: path) != nil || (try? read())?.isIncomplete == false
+    let rows = (isUsable ? json(at: path) : sound(at: votersPath))?["currentVoters"]?.array ?? []
+    return rows.compactMap { $0["voterId"]?.integer }.map { BrokerID(Int32(clamping: $0)) }
   }
 
   /// Throws if the metadata belongs to another cluster. `meta.properties` may be missing, and records of another
   /// cluster must not replace those of this one.
   package func checkCluster() throws(QuorumStateError) {
-    guard let text = soundText, let start = text.firstRange(of: "\"clusterId\":\"")?.upperBound,
-      let end = text[start...].firstIndex(of: "\"")
-    else { return }
-    let owner = text[start..<end]
+    guard let owner = sound(at: path)?["clusterId"]?.string else { return }
     guard !owner.isEmpty, !clusterID.isEmpty, owner != clusterID else { return }
     throw QuorumStateError(
       "\(path) belongs to cluster \(owner), not to \(clusterID). Correct cluster.id, or set log.dirs to this node's "
@@ -126,18 +114,21 @@ package struct QuorumStateFile {
   /// Whether the metadata was copied since the file was written, for example from a backup. Then it may lack votes and
   /// records that others rely on, although nothing in it is damaged.
   package var isCopy: Bool {
-    guard let text = soundText else { return false }
-    if let written = Self.number("born", in: text), let birth = files.birth(of: path) {
+    guard let json = sound(at: path) else { return false }
+    if let written = json["born"]?.integer.map({ Int64($0) }), let birth = files.birth(of: path) {
       if birth == written { return false }
       if birth.subtracting(clamping: written).magnitude > Self.inexactness { return true }
       // A copy made right after a shutdown is as close as that, but has other inode numbers.
     }
-    guard let place, text.contains(Self.placeField) else { return false }
-    return !text.contains(place)
+    guard let place, let written = json["place"]?.string else { return false }
+    return written != place
   }
 
   /// Whether the file proves that it was written in this place. Apache Kafka's file and a damaged one do not.
-  package var isOriginal: Bool { soundText != nil && !isCopy }
+  package var isOriginal: Bool { sound(at: path) != nil && !isCopy }
+
+  /// Whether Apache Kafka was the last to write the file.
+  package var isApacheKafkas: Bool { json(at: path).map { $0["checksum"]?.integer == nil } ?? false }
 
   /// In nanoseconds. CephFS first reports its client's time of creation, and later its server's.
   private static let inexactness: UInt64 = 100_000_000
@@ -154,22 +145,20 @@ package struct QuorumStateFile {
   private var place: String? {
     let folder = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
     guard let number = files.serial(of: folder) else { return nil }
-    return Self.placeField + "\"\(number)-\(files.serial(of: folder + "/partition.metadata") ?? 0)\""
+    return "\(number)-\(files.serial(of: folder + "/partition.metadata") ?? 0)"
   }
 
-  private static let placeField = ",\"place\":"
-
-  /// The file's text if it exists and its checksum is right.
-  private var soundText: String? { soundText(at: path) }
-
-  private func soundText(at path: String) -> String? {
-    guard files.exists(path), let bytes = try? files.contents(of: path, limit: 1 << 20) else { return nil }
-    let text = String(decoding: bytes, as: UTF8.self)
-    return Self.number("checksum", in: text) == Self.checksum(of: text) ? text : nil
+  private func text(at path: String) -> String? {
+    (try? files.contents(of: path, limit: 1 << 20)).map { String(decoding: $0, as: UTF8.self) }
   }
 
-  /// Our own field, written only if it is true. Apache Kafka ignores it.
-  private static let incomplete = "\"incomplete\":true"
+  private func json(at path: String) -> JSON? { text(at: path).flatMap { try? JSON(parsing: $0) } }
+
+  /// The file's content if it exists and its checksum is right.
+  private func sound(at path: String) -> JSON? {
+    guard let text = text(at: path), let json = try? JSON(parsing: text), Self.isSealed(json, text) else { return nil }
+    return json
+  }
 
   /// Records durably that this node may lack votes or records that others rely on. Call this before the loss happens,
   /// for example before a damaged metadata log is truncated. The quorum removes the mark once the node has copied
@@ -189,10 +178,12 @@ package struct QuorumStateFile {
   package func write(_ state: QuorumState) throws(FileError) { try write(state, voters: voters) }
 
   private func write(_ state: QuorumState, voters: [BrokerID]) throws(FileError) {
+    // Apache Kafka ignores these two fields of our own.
+    let own = (state.isIncomplete ? ",\"incomplete\":true" : "") + (place.map { ",\"place\":\"\($0)\"" } ?? "")
     let text =
       "{\"clusterId\":\"\(clusterID)\",\"leaderId\":\(state.leaderID?.rawValue ?? -1),\"leaderEpoch\":\(state.epoch),"
       + "\"votedId\":\(state.votedFor?.id.rawValue ?? -1),\"appliedOffset\":0,\(Self.field(of: voters)),"
-      + "\"data_version\":0\(state.isIncomplete ? "," + Self.incomplete : "")\(place ?? "")"
+      + "\"data_version\":0\(own)"
     try files.replace(path, durable: true) { file in
       // Our own field: when this very file was created. A copy of it is a new file.
       let all = text + (files.birth(of: file).map { ",\"born\":\($0)" } ?? "")
@@ -208,9 +199,7 @@ package struct QuorumStateFile {
     return Int64(Array(text[..<end].utf8).withUnsafeBytes { CRC32C.checksum($0) })
   }
 
-  private static func number(_ key: String, in text: String) -> Int64? {
-    guard let found = text.firstRange(of: "\"\(key)\":") else { return nil }
-    let digits = text[found.upperBound...].drop { $0 == " " }.prefix { $0 == "-" || $0.isNumber }
-    return Int64(digits)
+  private static func isSealed(_ json: JSON, _ text: String) -> Bool {
+    json["checksum"]?.integer == Int(checksum(of: text))
   }
 }
