@@ -69,6 +69,8 @@ struct NodeDirectory {
     if committed.offsetAtStart > .zero, !files.exists(metadataPath), Self.isSoleVoter(configuration, files) {
       throw Self.soleVoterRefusal(metadataPath, "is missing")
     }
+    // Apache Kafka compacts and deletes segments without changing their lists.
+    if stateFile.isApacheKafkas { try directory.forgetBoot() }
     // Before `quorum-state` is rewritten, which removes the evidence of a copy.
     if !stateFile.isOriginal { try directory.syncAfterCopy() }
     let isCopy = stateFile.isCopy
@@ -79,7 +81,7 @@ struct NodeDirectory {
         isCopy ? "metadata was copied or restored, and may be old" : "metadata may be another node's",
         "next=\"it is compared with the other voters'\"")
       // Somebody may have copied the files while the broker wrote them.
-      try directory.forgetBoot()
+      if !isCopy || !directory.hasCleanShutdown { try directory.forgetBoot() }
       // A copy stays recognizable, so it is marked after its voters are checked.
       if !isCopy { try stateFile.markIncomplete() }
     }
