@@ -10,41 +10,66 @@
 
 #ifdef __linux__
 #include <limits.h>
+#include <linux/btrfs.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/resource.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 
-#ifndef STATX_MNT_ID_UNIQUE
-#define STATX_MNT_ID_UNIQUE 0x4000U
-#endif
+static uint64_t inode_number(const char *path) {
+  struct stat status;
+  return stat(path, &status) == 0 ? status.st_ino : 0;
+}
 
-// ext4 and XFS create a sysfs directory for each superblock, and sysfs numbers its inodes in sequence.
-static uint64_t superblock_id(unsigned major, unsigned minor) {
+// These file systems name their sysfs directory after their block device.
+static uint64_t block_superblock_id(unsigned major, unsigned minor) {
   char path[PATH_MAX];
   char device[PATH_MAX] = {0};
   snprintf(path, sizeof path, "/sys/dev/block/%u:%u", major, minor);
   if (readlink(path, device, sizeof device - 1) < 0) return 0;
-  const char *types[] = {"ext4", "xfs"};
-  for (size_t index = 0; index < sizeof types / sizeof *types; index++) {
-    struct stat status;
+  const char *types[] = {"ext4", "xfs", "f2fs"};
+  uint64_t id = 0;
+  for (size_t index = 0; id == 0 && index < sizeof types / sizeof *types; index++) {
     snprintf(path, sizeof path, "/sys/fs/%s/%s", types[index], basename(device));
-    if (stat(path, &status) == 0) return status.st_ino;
+    id = inode_number(path);
   }
-  return 0;
+  return id;
 }
 
+// Btrfs names it after its UUID.
+static uint64_t btrfs_superblock_id(const char *directory) {
+  int file = open(directory, O_RDONLY | O_CLOEXEC | O_DIRECTORY);
+  if (file < 0) return 0;
+  struct btrfs_ioctl_fs_info_args info = {0};
+  int result = ioctl(file, BTRFS_IOC_FS_INFO, &info);
+  close(file);
+  if (result != 0) return 0;
+  char path[64] = "/sys/fs/btrfs/";
+  for (int index = 0; index < BTRFS_FSID_SIZE; index++) {
+    const char *dash = index == 4 || index == 6 || index == 8 || index == 10 ? "-" : "";
+    size_t length = strlen(path);
+    snprintf(path + length, sizeof path - length, "%s%02x", dash, info.fsid[index]);
+  }
+  return inode_number(path);
+}
+
+// NFS and FUSE have no block device, and get a backing device of their own.
+static uint64_t backing_device_id(unsigned minor) {
+  char path[64];
+  snprintf(path, sizeof path, "/sys/class/bdi/0:%u", minor);
+  return inode_number(path);
+}
+
+// Each superblock has a sysfs directory, and sysfs numbers its inodes in sequence. The kernel's mount ids are of no use:
+// they change with each mount namespace, although the page cache stays.
 uint64_t unique_mount_id(const char *path) {
   struct statx status;
-  if (statx(AT_FDCWD, path, 0, STATX_MNT_ID_UNIQUE, &status) != 0) return 0;
-  // The kernel's own id needs Linux 6.8, and changes with each new container.
-  uint64_t superblock = superblock_id(status.stx_dev_major, status.stx_dev_minor);
-  if (superblock != 0) return superblock;
-#ifdef STATX_MNT_ID
-  if (status.stx_mask & STATX_MNT_ID_UNIQUE) return status.stx_mnt_id;
-#endif
-  return 0;
+  if (statx(AT_FDCWD, path, 0, 0, &status) != 0) return 0;
+  if (status.stx_dev_major != 0) return block_superblock_id(status.stx_dev_major, status.stx_dev_minor);
+  uint64_t id = btrfs_superblock_id(path);
+  return id != 0 ? id : backing_device_id(status.stx_dev_minor);
 }
 
 int64_t file_birth(const char *path) {
