@@ -48,7 +48,7 @@ def start_gateway(start_cluster, tmp_path, monkeypatch):
         threading.Thread(target=server.serve_forever, daemon=True).start()
 
         def start(authorities, *options):
-            monkeypatch.setenv("SSL_CERT_FILE", str(authorities))
+            monkeypatch.setenv("SSL_CERT_DIR" if authorities.is_dir() else "SSL_CERT_FILE", str(authorities))
             check = ["--check-url", f"https://127.0.0.1:{server.server_port}/", "--check-timeout-ms", "10000"]
             gateways.append(Gateway(cluster.bootstrap, tmp_path, "--create-topics", *check, *options))
             return gateways[-1]
@@ -69,6 +69,11 @@ def test_an_overloaded_webhook_does_not_count_as_away(start_gateway, tmp_path):
         assert set(pool.map(lambda user: status_of(gateway, user + 1, "burst"), range(BURST))) == {503}
     assert "may be overloaded" in gateway.log.read_text()
     assert status_of(gateway, 1, "alone") == 422
+
+
+def test_a_private_ca_may_be_in_a_directory(start_gateway, tmp_path):
+    ok("openssl", "rehash", tmp_path)
+    assert status_of(start_gateway(tmp_path), 1, "alone") == 422
 
 
 def test_a_private_ca_counts_once_the_file_has_it(start_gateway, tmp_path):

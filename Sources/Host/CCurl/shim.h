@@ -16,6 +16,9 @@ typedef struct {
   struct curl_slist *_Nullable (*_Nonnull slist_append)(struct curl_slist *_Nullable, const char *_Nonnull);
   void (*_Nonnull slist_free_all)(struct curl_slist *_Nullable);
   char *_Nonnull (*_Nonnull version)(void);
+  time_t (*_Nonnull getdate)(const char *_Nonnull, const time_t *_Nullable);
+  char *_Nullable (*_Nonnull easy_unescape)(CURL *_Nullable, const char *_Nonnull, int, int *_Nonnull);
+  void (*_Nonnull free)(void *_Nullable);
   // Functions of the OpenSSL that libcurl itself has loaded. They may be called only if `has_openssl` is set.
   int has_openssl;
   void *_Nullable (*_Nonnull X509_STORE_new)(void);
@@ -58,6 +61,9 @@ static inline const char *_Nullable ccurl_load(ccurl *_Nonnull curl) {
   FIND(slist_append);
   FIND(slist_free_all);
   FIND(version);
+  FIND(getdate);
+  FIND(easy_unescape);
+  FIND(free);
 #undef FIND
   CURLcode code = curl->global_init(CURL_GLOBAL_DEFAULT);
   curl->has_openssl = ccurl_find_openssl(curl, library);

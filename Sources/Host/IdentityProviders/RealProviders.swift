@@ -29,7 +29,6 @@ extension WebRequest {
     self.init(url: url, patience: .milliseconds(access?.timeoutMilliseconds ?? 5000))
     headers = ["User-Agent: streamsocial"]
     usesProxies = !url.isLoopbackURL
-    trustCertificateFileOfEnvironment()
     answerBytesMax = 1 << 20
     guard let path = access?.truststore, url.lowercased().hasPrefix("https:") else { return }
     guard let bytes = SmallFile.bytes(of: path) else {

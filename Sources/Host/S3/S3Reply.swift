@@ -93,8 +93,21 @@ struct S3Reply {
     else {
       throw ObjectFailure(refusal: "the answer is not a listing of a bucket; check streamsocial.remote.url")
     }
-    let objects = listing.all("Contents").map { ($0.first("Key")?.text ?? "", Self.tag($0.first("ETag")?.text ?? "")) }
-    let folders = listing.all("CommonPrefixes").flatMap { $0.all("Prefix") }.map(\.text)
+    // A store may ignore the request to encode the keys.
+    let isEncoded = listing.first("EncodingType")?.text == "url"
+    func key(_ element: XMLTree?) throws(ObjectFailure) -> String {
+      let text = element?.text ?? ""
+      guard let key = isEncoded ? WebText.decoded(formValue: text) : text else {
+        throw ObjectFailure(.unavailable, "libcurl cannot decode a key of the listing")
+      }
+      return key
+    }
+    var objects: [(key: String, tag: String)] = []
+    for row in listing.all("Contents") {
+      objects.append((try key(row.first("Key")), Self.tag(row.first("ETag")?.text ?? "")))
+    }
+    var folders: [String] = []
+    for row in listing.all("CommonPrefixes").flatMap({ $0.all("Prefix") }) { folders.append(try key(row)) }
     return (objects, folders, isTruncated == "false" ? nil : next)
   }
 

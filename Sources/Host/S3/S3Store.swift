@@ -82,7 +82,8 @@ package final class S3Store: ObjectStore {
 
   private func list(_ prefix: String, areFolders: Bool) throws(ObjectFailure) -> ObjectAnswer {
     let whole = settings.prefix + prefix
-    var query = ["list-type": "2", "prefix": whole]
+    // Other programs' keys may have characters that XML forbids.
+    var query = ["list-type": "2", "prefix": whole, "encoding-type": "url"]
     if areFolders { query["delimiter"] = "/" }
     var entries: [(name: String, tag: String)] = []
     repeat {

@@ -48,16 +48,17 @@ final class SharedAuthorities: Sendable {
 
   init(say: @escaping @Sendable (String) -> Void) { self.say = say }
 
-  /// The certificates in this file, or else the system's. `withSystem` adds the system's directory to a file.
+  /// The certificates in this file, or else those of the environment or the system.
   ///
   /// Nil leaves the work to libcurl: it has another TLS library, or it will say what is wrong with the file.
-  func store(of file: String?, withSystem: Bool, for handle: WebConnections.Handle) -> Store? {
+  func store(of file: String?, for handle: WebConnections.Handle) -> Store? {
     func usual(folder: Bool) -> String? {
       ccurl_authorities(handle.curl, handle.pointer, folder).map { String(cString: $0) }
     }
-    guard handle.curl.pointee.has_openssl != 0, let path = file ?? usual(folder: false) else { return nil }
+    guard handle.curl.pointee.has_openssl != 0, let path = file ?? WebRequest.fileOfEnvironment ?? usual(folder: false)
+    else { return nil }
     let curl = Curl(functions: handle.curl)
-    let folder = file == nil || withSystem ? usual(folder: true) : nil
+    let folder = file == nil ? WebRequest.folderOfEnvironment ?? usual(folder: true) : nil
     return loaded.withLock { loaded in
       if let loaded { return loaded.value }
       loaded = try? RenewedSecret(file: path, named: "the CA certificates in \(path)", say: say) { _ in

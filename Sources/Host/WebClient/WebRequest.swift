@@ -4,7 +4,8 @@ import Libc
 /// One HTTP request with libcurl.
 ///
 /// With `https://` the certificate must be valid for the name in the URL, and signed by the system's authorities or by
-/// those in `authorities`. This check cannot be turned off. Redirects are not followed.
+/// those in `authorities`. As in OpenSSL, `SSL_CERT_FILE` and `SSL_CERT_DIR` replace the system's file and directory.
+/// This check cannot be turned off. Redirects are not followed.
 package struct WebRequest: Sendable {
   package struct Answer: Equatable, Sendable {
     package var status: Int
@@ -37,8 +38,6 @@ package struct WebRequest: Sendable {
   package var bodyParts: [ArraySlice<UInt8>] = []
   /// A file with trusted certificates (PEM), instead of the system's.
   package var authorities: String?
-  /// Whether the system's directory of CAs counts beside that file.
-  private var keepsSystemDirectory = false
   /// The same as a text, which takes the place of that file.
   package var authoritiesText: String?
   /// Whether to use proxies from the environment, like curl (`https_proxy`, `no_proxy`).
@@ -53,11 +52,8 @@ package struct WebRequest: Sendable {
     self.patience = patience
   }
 
-  /// Trusts the CAs in `SSL_CERT_FILE`. As in OpenSSL, those in the system's directory stay trusted.
-  package mutating func trustCertificateFileOfEnvironment() {
-    authorities = environmentVariable("SSL_CERT_FILE")
-    keepsSystemDirectory = true
-  }
+  static var fileOfEnvironment: String? { environmentVariable("SSL_CERT_FILE").flatMap { $0.isEmpty ? nil : $0 } }
+  static var folderOfEnvironment: String? { environmentVariable("SSL_CERT_DIR").flatMap { $0.isEmpty ? nil : $0 } }
 
   private struct Received {
     var answer = Answer(status: 0)
@@ -82,8 +78,7 @@ package struct WebRequest: Sendable {
     received.answer.body.reserveCapacity(answerBytesExpected)
     let parts = BodyParts(bodyParts)
     let isEncrypted = url.prefix(6).lowercased() == "https:"
-    let trusted =
-      isEncrypted ? connections.authorities?.store(of: authorities, withSystem: keepsSystemDirectory, for: handle) : nil
+    let trusted = isEncrypted ? connections.authorities?.store(of: authorities, for: handle) : nil
     defer { withExtendedLifetime((parts, trusted)) {} }
     var message = [CChar](repeating: 0, count: Int(CURL_ERROR_SIZE))
     let code = (body ?? []).withUnsafeBytes { body in
@@ -138,7 +133,10 @@ package struct WebRequest: Sendable {
       }
     } else if let authorities {
       codes.append(ccurl_set_text(curl, handle, CURLOPT_CAINFO, authorities))
-      if !keepsSystemDirectory { codes.append(ccurl_set_pointer(curl, handle, CURLOPT_CAPATH, nil)) }
+      codes.append(ccurl_set_pointer(curl, handle, CURLOPT_CAPATH, nil))
+    } else {
+      if let file = Self.fileOfEnvironment { codes.append(ccurl_set_text(curl, handle, CURLOPT_CAINFO, file)) }
+      if let folder = Self.folderOfEnvironment { codes.append(ccurl_set_text(curl, handle, CURLOPT_CAPATH, folder)) }
     }
     return codes
   }

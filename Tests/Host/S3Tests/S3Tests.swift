@@ -115,6 +115,16 @@ import Testing
     }
   }
 
+  @Test(arguments: [true, false]) func keysAreDecodedIfTheListingSaysSo(isEncoded: Bool) throws {
+    let listing = """
+      <ListBucketResult>\(isEncoded ? "<EncodingType>url</EncodingType>" : "")<IsTruncated>false</IsTruncated>
+      <Contents><Key>a%01+%2B%C3%A9</Key></Contents><CommonPrefixes><Prefix>b%2F</Prefix></CommonPrefixes>
+      </ListBucketResult>
+      """
+    let page = try reply(200, listing).page()
+    #expect(page.objects.map(\.key) + page.folders == (isEncoded ? ["a\u{1} +é", "b/"] : ["a%01+%2B%C3%A9", "b%2F"]))
+  }
+
   @Test func aListingNamesItsNextPage() throws {
     func listing(_ content: String) -> S3Reply { reply(200, "<ListBucketResult>\(content)</ListBucketResult>") }
     let objects = "<Contents><Key>a&amp;b</Key><ETag>&quot;1&quot;</ETag></Contents>"

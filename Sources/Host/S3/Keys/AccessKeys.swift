@@ -36,19 +36,12 @@ extension AccessKeys {
 
   /// Reads a time of RFC 3339. Without a zone it is in UTC.
   private static func seconds(of text: String) -> Int64? {
-    let numbers = text.prefix(19).split { !$0.isNumber }.compactMap { Int16($0) }.map { Int32($0) }
-    guard numbers.count == 6 else { return nil }
+    // `strptime` knows no fraction of a second.
+    let zone = text.dropFirst(19).drop { $0 == "." || $0.isNumber }.uppercased()
+    let plain = "\(text.prefix(10)) \(text.dropFirst(11).prefix(8))\(zone.isEmpty ? "Z" : zone)"
     var parts = tm()
-    parts.tm_year = numbers[0] - 1900
-    parts.tm_mon = numbers[1] - 1
-    parts.tm_mday = numbers[2]
-    parts.tm_hour = numbers[3]
-    parts.tm_min = numbers[4]
-    parts.tm_sec = numbers[5]
-    let local = Int64(timegm(&parts))
-    let zone = String(text.dropFirst(19).drop { $0 == "." || $0.isNumber }).filter { $0 != ":" }
-    if ["", "Z", "z"].contains(zone) { return local }
-    guard zone.count == 5, let offset = Int64(zone) else { return nil }
-    return local - offset / 100 * 3600 - offset % 100 * 60
+    guard plain.withCString({ strptime($0, "%Y-%m-%d %H:%M:%S%z", &parts)?.pointee == 0 }) else { return nil }
+    let offset = Int64(parts.tm_gmtoff)
+    return Int64(timegm(&parts)) - offset
   }
 }

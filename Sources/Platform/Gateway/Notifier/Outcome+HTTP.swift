@@ -1,10 +1,9 @@
 import Feeds
-import Libc
+import WebClient
 
 extension Outbox.Outcome {
   /// A mistaken header must not stop all notifications for days.
   private static let longestPauseSeconds: Int64 = 3600
-  private static let months = "Jan Feb Mar Apr May Jun Jul Aug Sep Oct Nov Dec".split(separator: " ")
 
   /// What a response means, following Standard Webhooks. `now`: Unix seconds.
   init(status: Int, retryAfter: String?, now: Int64) {
@@ -23,19 +22,6 @@ extension Outbox.Outcome {
     if header.allSatisfy({ $0.isNumber || $0 == "." }), let seconds = Double(header) {
       return Int64(min(seconds, Double(longestPauseSeconds)).rounded(.up))
     }
-    let parts = header.split { " :-".contains($0) }
-    var numbers = parts.compactMap { UInt16($0) }.map { Int32($0) }
-    guard numbers.count == 5, let month = months.firstIndex(where: { parts.contains($0) }) else { return nil }
-    // The formats are `Sun, 06 Nov 1994 08:49:37 GMT`, `Sunday, 06-Nov-94 08:49:37 GMT` and `Sun Nov  6 08:49:37 1994`.
-    let year = numbers.remove(at: parts[1] == months[month] ? 4 : 1)
-    var date = tm()
-    date.tm_mday = numbers[0]
-    date.tm_mon = Int32(month)
-    date.tm_year = year >= 100 ? year - 1900 : year
-    if year < 70 { date.tm_year += 100 }
-    date.tm_hour = numbers[1]
-    date.tm_min = numbers[2]
-    date.tm_sec = numbers[3]
-    return max(0, Int64(timegm(&date)) - now)
+    return WebText.seconds(ofDate: header).map { max(0, $0 - now) }
   }
 }
