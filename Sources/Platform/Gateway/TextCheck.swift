@@ -36,7 +36,6 @@ public struct TextWebhook: Sendable {
     request.headers = ["Content-Type: application/json", "User-Agent: streamsocial-gateway"]
     if let secret { request.headers.append("X-StreamSocial-Signature: sha256=" + Signature.of(body, key: secret())) }
     request.usesProxies = !url.isLoopbackURL
-    request.trustCertificateFileOfEnvironment()
     request.answerBytesMax = 4 << 20
     let answer: WebRequest.Answer
     do throws(WebRequest.Failure) { answer = try request.send(over: connections) } catch {

@@ -43,7 +43,6 @@ final class WebhookCalls: Sendable {
     connections = WebConnections(sharingAuthorities: say)
     var request = WebRequest(url: url, patience: .seconds(Self.timeoutSeconds))
     request.usesProxies = !url.isLoopbackURL
-    request.trustCertificateFileOfEnvironment()
     blankRequest = request
   }
 
