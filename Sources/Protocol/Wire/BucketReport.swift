@@ -15,7 +15,6 @@ package struct BucketReport: WireStruct {
 
   package init() {}
 
-  /// Nil from brokers of release 0.4.
   package var store: StoreReport? {
     get { (laterFields[0] as [StoreReport]).first }
     set { laterFields[0] = newValue.map { [$0] } ?? [StoreReport]() }

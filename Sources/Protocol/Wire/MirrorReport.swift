@@ -33,7 +33,6 @@ package struct MirrorReport: WireStruct {
 
   package init() {}
 
-  /// Nil from a broker of release 0.3.
   package var details: MirrorDetails? {
     get { (laterFields[0] as [MirrorDetails]).first }
     set { laterFields[0] = newValue.map { [$0] } ?? [MirrorDetails]() }

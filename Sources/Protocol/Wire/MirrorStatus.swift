@@ -35,8 +35,6 @@ package struct MirrorStatus: Sendable {
   package let groupsCopiedAt: Int64?
   /// When the last comparison began that found nothing left to grant or to take away.
   package let rightsCopiedAt: Int64?
-  /// False for brokers of release 0.3. `rightsCopiedAt` is then the time of the topics.
-  package let reportsRights: Bool
   /// Sentences about why offsets or ACLs are not up to date. The reasons may pass by themselves.
   package let waits: [String]
   /// Sentences about what the mirror leaves out or cannot see. They stop nothing.
@@ -94,8 +92,7 @@ package struct MirrorStatus: Sendable {
     problemsAtPromotion = isPromoted ? found : []
 
     let details = reports.compactMap(\.details)
-    rightsCopiedAt = known(most { moment($0.details?.rightsAge ?? $0.topicsAge) })
-    reportsRights = details.count == reports.count
+    rightsCopiedAt = known(most { moment($0.details?.rightsAge ?? -1) })
     waits = isPromoted ? [] : Set(details.flatMap(\.waits)).sorted()
     notes = Set(details.flatMap(\.notes)).sorted()
     ownLegacy = details.flatMap(\.legacies).first

@@ -1,7 +1,7 @@
 import Primitives
 
 /// Flags that extend Kafka's requests for share groups. Each is an empty tagged field at the top level of a request.
-/// Apache Kafka and releases before 0.6 ignore them.
+/// Apache Kafka ignores them.
 package enum ShareExtension: UInt32 {
   /// DescribeShareGroupOffsets: also return each group's ``ShareOffsetReset``.
   case includeOffsetReset = 10_030

@@ -46,7 +46,7 @@ extension Expected {
       rows.filter { evidence.contains($0) || !$0.split(separator: "|").contains { erased.contains(String($0)) } }
     }
     guard found["inherited"] != nil else { return }
-    // Release 0.4 did not write these rows, and removed reports and decisions together with their accounts.
+    // Inherited results may lack these rows, and the reports and decisions of deleted accounts.
     for table in ["evidence", "terms", "expiry", "replacement"] { wanted[table]?.formIntersection(found[table] ?? []) }
     for table in ["report", "ruling"] {
       let rows = found[table] ?? []

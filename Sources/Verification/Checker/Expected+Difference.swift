@@ -137,10 +137,8 @@ extension Expected {
   }
 
   /// The stamp of a post's attachments, which release 0.3 did not store. `ExpectedAnswers` notices if we lose one.
-  /// Likewise, release 0.5 stores no brief delays during a downgrade.
   private static func isNewer(_ row: String, in table: String) -> Bool {
-    if table == "arrival" { return row.split(separator: "|").dropLast().suffix(2).joined(separator: "|") == "2|NULL" }
-    return table == "ended" && row.split(separator: "|").dropLast(2).last == "7"
+    table == "ended" && row.split(separator: "|").dropLast(2).last == "7"
   }
 
   private static func columns(_ row: String, _ numbers: ClosedRange<Int>) -> String {

@@ -16,7 +16,7 @@ extension ActiveController {
     var draw = random.stream("term")
     // A single copied node that has followed a controller since belongs to the original.
     let isOfCopy = configuration.copiedEnd.map { earlierEnd <= $0 } ?? false
-    // The end of a catalog of release 0.4 also counts the quorum's own records.
+    // The end of a catalog without a lineage also counts the quorum's own records.
     lineage.beginTerm(draw.next(), at: lineage.isEmpty ? nextOffset : earlierEnd, isOfCopy: isOfCopy)
     let record = MetadataImage.config(.clusterDefault, Setting.streamsocialRemoteHistory.name, lineage.text)
     append([record] + recordsForBucketURL, at: now, into: &effects)

@@ -16,11 +16,10 @@ package struct Feature: Sendable {
   package static let transactions = Feature(name: "transaction.version", levels: 0...2)
 
   package static let all = [eligibleLeaders, groups, quorum, metadata, shares, transactions]
-  /// Released versions lack these. The controller turns them on when the last node has been upgraded.
+  /// Stored metadata may lack these. The controller turns them on when every registered node has them.
   package static let following = [groups, shares, transactions]
 
-  /// What a node's registration names. A controller of 0.4 takes a broker with an unknown feature for Apache Kafka, and
-  /// turns the balancer off. So share groups are named as a further level of `groups`.
+  /// What a node's registration names. Share groups are a further level of `groups` there.
   package static let registered = [
     eligibleLeaders, Feature(name: groups.name, levels: 0...groupsWithShares), quorum, metadata, transactions,
   ]

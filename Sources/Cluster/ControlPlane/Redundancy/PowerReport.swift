@@ -38,7 +38,7 @@ package struct PowerReport: WireStruct {
 }
 
 extension DescribeLogDirsResponse {
-  /// Nil from Apache Kafka, and from releases before 0.5.
+  /// Nil from Apache Kafka.
   package var power: PowerReport? {
     get { (unknownTags[10_002] as [PowerReport]).first }
     set { unknownTags[10_002] = newValue.map { [$0] } ?? [PowerReport]() }

@@ -41,7 +41,7 @@ package struct ShareReport: WireStruct {
   private var laterFields = UnknownTags()
 
   /// When the broker's counters were zero, in milliseconds since 1970. It also applies to groups that the broker has
-  /// forgotten, so it is sent in a report without a group. Release 0.5 sends none.
+  /// forgotten, so it is sent in a report without a group.
   package var countedSince: Int64? {
     get { (laterFields[0] as [Time]).first?.milliseconds }
     set { laterFields[0] = newValue.map { [Time(milliseconds: $0)] } ?? [Time]() }
@@ -75,7 +75,7 @@ package struct ShareReport: WireStruct {
 }
 
 extension DescribeLogDirsResponse {
-  /// The share groups that have fetched from the broker. Nil from Apache Kafka, and from releases before 0.5.
+  /// The share groups that have fetched from the broker. Nil from Apache Kafka.
   package var shares: [ShareReport]? { power == nil ? nil : unknownTags[Self.sharesTag] as [ShareReport] }
 
   package mutating func report(shares: [ShareReport]) {

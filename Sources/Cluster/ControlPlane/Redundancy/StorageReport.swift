@@ -22,7 +22,7 @@ package struct StorageReport: WireStruct {
 }
 
 extension DescribeLogDirsResponse {
-  /// Nil from Apache Kafka, and from releases before 0.6.
+  /// Nil from Apache Kafka.
   package var storage: StorageReport? {
     get { (unknownTags[StorageReport.tag] as [StorageReport]).first }
     set { unknownTags[StorageReport.tag] = newValue.map { [$0] } ?? [StorageReport]() }

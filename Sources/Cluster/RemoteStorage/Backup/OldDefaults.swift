@@ -25,7 +25,7 @@ package struct KeptSetting: Equatable, Sendable {
 /// The defaults of the cluster that was backed up. It decides which of them the restored topics get as their own.
 struct OldDefaults {
   let image: MetadataImage
-  /// The old brokers' files, as far as the backup has them. Release 0.4 stored none.
+  /// The old brokers' files, as far as the backup has them.
   let files: [BrokerID: StoredSettings]
   /// The file of the node that is restored.
   let newFile: [String: String]

@@ -28,9 +28,7 @@ struct CatalogOrigin: Sendable {
     lineage = Lineage(settings)
     end = catalog.end
     topics = catalog.topics
-    // During an upgrade, a broker of release 0.4 takes the lineage for a secret.
-    let isHidden = settings[Setting.streamsocialRemoteHistory.name] == MissingSecret.placeholder
-    stamp = isHidden ? .origin : lineage.stamp(at: catalog.end)
+    stamp = lineage.stamp(at: catalog.end)
   }
 
   /// Whether it has topics, and its cluster has nothing but the id in common with this one.

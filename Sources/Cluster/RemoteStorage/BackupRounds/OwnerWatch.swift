@@ -15,7 +15,7 @@ import Wire
 /// | abandoned | deletes the other history's reports, and goes on as above |
 /// | foreign | stops its work there. If that still holds with the newest metadata, it reports a fork |
 ///
-/// A bucket of release 0.4 has no owner, so its catalog stands in.
+/// In a bucket without an owner, the catalog stands in.
 final class OwnerWatch {
   typealias Done = (ObjectFailure?) -> Void
 

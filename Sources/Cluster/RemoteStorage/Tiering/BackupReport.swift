@@ -13,7 +13,7 @@ package struct BackupReport: Equatable, Sendable {
   package var interval: Int64 = 0
   /// Everything that was acknowledged before a goal's moment is below its end. This stays true when others lead.
   package var reached: [TopicIDPartition: Uploader.Goal] = [:]
-  /// The broker's `LossSet`, encoded. Release 0.5 ignores a report that has one.
+  /// The broker's `LossSet`, encoded.
   package var losses: [UInt8] = []
 
   package init() {}

@@ -6,7 +6,6 @@ extension Manifest {
   /// The beginning of the names under which the manifests of abandoned histories are kept.
   package static let abandonedPrefix = "manifest-before-"
 
-  /// False if release 0.4 has written it.
   package var hasStamp: Bool { provenance.stamp != nil }
 
   package func relation(to lineage: Lineage) -> Lineage.Relation {

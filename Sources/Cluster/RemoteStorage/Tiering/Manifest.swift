@@ -162,7 +162,7 @@ package struct Manifest: Equatable, Sendable {
     out.add(id)
     out.add(writer)
     for number in [revision, start.rawValue, end.rawValue, cleanedUpTo.rawValue, setAsideAt] { out.add(number) }
-    // Release 0.4 skips entries without an epoch. So its brokers can read this manifest during an upgrade.
+    // The provenance is stored as entries without an epoch.
     let notes = provenance.numbers.map { EpochCache.Entry(epoch: .none, startOffset: Offset($0)) }
     out.add(epochs.entries + notes) { out, entry in
       out.add(entry.epoch)

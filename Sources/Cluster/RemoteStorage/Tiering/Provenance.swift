@@ -11,7 +11,7 @@ struct Provenance: Equatable, Sendable {
     let from: Offset
   }
 
-  /// The stamp of the manifest's last write. Nil if release 0.4 has written it.
+  /// The stamp of the manifest's last write. A stored manifest may lack it.
   var stamp: Stamp?
   /// In the order of their offsets.
   var authors: [Author] = []
@@ -34,7 +34,7 @@ package enum AsideReason: Int64, Sendable {
   case unexplained
 }
 
-/// The stored form is a list of numbers. A manifest of release 0.4 has none.
+/// The stored form is a list of numbers, which may be empty.
 extension Provenance {
   var numbers: [Int64] {
     let since = unbrokenSince.map { Int64($0.rawValue) } ?? Int64.min

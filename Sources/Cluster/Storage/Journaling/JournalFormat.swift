@@ -17,8 +17,7 @@ import Records
 /// the log's earlier entries are void from its offset on.
 ///
 /// A sector of zeros is the sign of a torn write. So a round that contains such sectors ends with a trailer: an entry
-/// without a topic name, whose payload is the salt 8 and the complement of their count 4. Replay skips this entry, in
-/// release 0.5 too.
+/// without a topic name, whose payload is the salt 8 and the complement of their count 4. Replay skips this entry.
 enum JournalFormat {
   static let blockBytes = 4096
   static let roundHeaderBytes = 24

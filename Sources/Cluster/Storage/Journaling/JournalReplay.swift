@@ -26,7 +26,7 @@ package struct JournalReplay {
     folder = JournalFolder(directory: directory, files: files)
     let isGuarded = directory.hasJournalGuard
     isNeeded = isGuarded || files.exists(folder.path)
-    // Its removal was interrupted, and then an older release has used the logs.
+    // The logs were closed without it, so any files in its folder are outdated.
     if wasCleanShutdown, !isGuarded { return }
     do throws(FileError) {
       let numbers = try folder.numbers()

@@ -12,10 +12,6 @@ package struct Enrolment: Procedure {
   /// Topics that this cluster has deleted, and whose promoted copies or originals the source still has.
   package private(set) var returningTopics: [String] = []
   package private(set) var missingUsers: [String] = []
-  /// Whether the brokers remove the passwords that the source withdraws.
-  package private(set) var followsUsers = true
-  /// Whether the brokers keep withheld ACLs revoked. Those of release 0.3 do not.
-  package internal(set) var withholdsRights = true
   /// The topics that are left out or hidden. It says nothing about groups and ACLs.
   package private(set) var coverage = Coverage()
   private let rejoins: Bool
@@ -34,12 +30,6 @@ package struct Enrolment: Procedure {
   }
 
   package mutating func handle(_ event: ProcedureEvent, at now: Int64) throws -> [ProcedureEffect] {
-    // Brokers of release 0.3 refuse the setting for users.
-    if case .failed(let error) = event, phase == .storing, error.kind == .refused, !definition.users.isEmpty {
-      definition.users = []
-      followsUsers = false
-      return [.change(.here, .define(definition, isRunning: isRunning))]
-    }
     let audit = Audit(definition, try event.survey())
     switch phase {
     case .beginning:

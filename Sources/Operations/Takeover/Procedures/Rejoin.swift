@@ -67,7 +67,6 @@ package struct Rejoin: Procedure {
   package var definition: MirrorDefinition { enrolment.definition }
 
   package mutating func handle(_ event: ProcedureEvent, at now: Int64) throws -> [ProcedureEffect] {
-    if case .failed = event, case .enrolling = phase { return try enrolment.handle(event, at: now) }
     if case .failed(let error) = event, error.kind == .denied, case .comparing = phase {
       outcome.notes.append("only the brokers have compared the logs: \(error)")
       return save(Audit(definition, settled))
@@ -156,13 +155,11 @@ package struct Rejoin: Procedure {
       let wait = try deadline.wait("the transaction “\(first.state.transactionalId)” has not ended", at: now)
       return ongoing.map { ProcedureEffect.change(.here, .abort($0)) } + [wait, again]
     }
-    // No new record may arrive while somebody can read it with a withdrawn right. Brokers of release 0.3 do not say
-    // when that is over.
-    if audit.status?.reportsRights != false, audit.status?.rightsCopiedAt ?? -1 < deadline.since {
+    // No new record may arrive while somebody can read it with a withdrawn right.
+    if audit.status?.rightsCopiedAt ?? -1 < deadline.since {
       let reason = "this cluster's brokers have not taken over the source's ACLs and users yet"
       return [try deadline.wait(reason, at: now, next: (.here, ["mirror", "status", definition.name])), again]
     }
-    enrolment.withholdsRights = audit.status?.reportsRights != false
     phase = .settling
     deadline.renew(at: now)
     let marks: [(topic: String, mark: MirrorMark?)] = joining.compactMap { name in

@@ -90,13 +90,10 @@ extension Enrolment {
   var lines: [String] {
     let naming = MirrorSession.naming
     var lines = naming("These topics were deleted here, but the source has them, so they return", returningTopics)
-    if !followsUsers { lines.append("These brokers are too old to remove withdrawn passwords, so do that yourself.") }
     if let wayBack {
       lines += naming("The source has revoked these ACLs, so they are revoked here", wayBack.revoked.map(\.summary))
       lines += naming("The source never had these ACLs, and they stay", wayBack.kept.map(\.summary))
-      let fate =
-        withholdsRights ? "and do not return" : "but these old brokers grant them again. Revoke them at the source"
-      lines += naming("These ACLs were revoked only here, \(fate)", wayBack.withheld.map(\.summary))
+      lines += naming("These ACLs were revoked only here, and do not return", wayBack.withheld.map(\.summary))
     }
     return lines
   }

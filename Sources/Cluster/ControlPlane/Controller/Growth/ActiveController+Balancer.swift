@@ -40,7 +40,7 @@ extension ActiveController {
     balancer.checkAt = newcomers.isEmpty ? now + checkInterval : now
     if isDraining { balancer.dueAt = now }
     if quorum.isStored { allowVoterChanges(at: now, into: &effects) }
-    // Operators of an older version or of Apache Kafka have placed their replicas, and expect them to stay.
+    // Brokers without a balancer, such as Apache Kafka, have replicas that their operators have placed.
     let isForeign = image.brokers.values.contains { broker in
       !broker.has(.quorum) || broker.features.contains { feature in !Feature.all.contains { $0.name == feature.name } }
     }

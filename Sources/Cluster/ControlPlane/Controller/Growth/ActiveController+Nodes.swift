@@ -94,7 +94,6 @@ extension ActiveController {
       Refusal(code: .policyViolation, message: "Cannot remove node \(id): \(reason).")
     }
     func stays(_ node: BrokerID) -> Bool { !others.contains(node) && !image.isRetiring(node) }
-    if let old = nodeWithFixedVoters { throw refused("node \(old) runs an older version; upgrade it first") }
     if quorum.voters.contains(id) {
       let rest = quorum.voters.filter(stays)
       if rest.isEmpty { throw refused("no voter would remain") }

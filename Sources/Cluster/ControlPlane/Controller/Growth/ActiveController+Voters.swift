@@ -50,15 +50,9 @@ extension ActiveController {
     if isAdded, !image.isController(id) {
       return Refusal(message: "Node \(id) is not a running controller. Start it with controller in process.roles.")
     }
-    if let old = nodeWithFixedVoters { return Refusal(code: .unsupportedVersion, message: Self.mustUpgrade(old)) }
     allowVoterChanges(at: now, into: &effects)
     return nil
   }
-
-  /// A broker of a version that knows neither other voters nor the balancer.
-  var nodeWithFixedVoters: BrokerID? { image.sortedBrokers.first { !$0.has(.quorum) }?.id }
-
-  static func mustUpgrade(_ id: BrokerID) -> String { "Node \(id) runs an older version. Upgrade it first." }
 
   /// Apache Kafka skips this record, and takes the level from the quorum's own records.
   mutating func allowVoterChanges(at now: Instant, into effects: inout [ControllerEffect]) {

@@ -66,7 +66,7 @@ extension LogDirectory {
     }
     if found == nil { try removeLeftoversIfEmptied() }
     let identity = found ?? Properties(clusterID: clusterID, nodeID: nodeID, directoryID: newDirectoryID)
-    let text = Self.text(of: identity, version: "1")
+    let text = Self.text(of: identity)
     for name in [Self.metaFile, Self.metaCopy] where (try? properties(in: name)) != identity { try write(name, text) }
     return identity
   }
@@ -83,9 +83,9 @@ extension LogDirectory {
     for name in leftovers { try removeFile(name) }
   }
 
-  static func text(of identity: Properties, version: String) -> String {
+  static func text(of identity: Properties) -> String {
     "\(checksumLabel)\(identity.checksum)\nnode.id=\(identity.nodeID)\ndirectory.id=\(identity.directoryID)\n"
-      + "version=\(version)\ncluster.id=\(identity.clusterID)\n"
+      + "version=1\ncluster.id=\(identity.clusterID)\n"
   }
 
   /// Whether `name` may be our own name with one damaged character. If that became a line feed, the name is cut off

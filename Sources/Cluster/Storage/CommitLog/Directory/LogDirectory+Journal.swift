@@ -1,12 +1,13 @@
 import Machine
 import Primitives
 
-/// Keeps programs that know no journal from starting on a directory that has one. They would lack its records.
+/// The guard in `meta.properties`, which says that the directory has a journal. If the journal's folder is lost, the
+/// next start knows that the logs may lack records.
 ///
-/// Apache Kafka refuses the journal's folder, because it names no partition. Release 0.4 and older ones ignore it. But
-/// they refuse a `meta.properties` that also names another cluster, unless its copy has a version that they know.
+/// Apache Kafka cannot replay a journal. It refuses the folder, because that names no partition.
 extension LogDirectory {
-  /// Older releases print it as the name of the directory's cluster.
+  private static let journalGuard = "#has-journal\n"
+  /// The guard's former form, which a crash may have left: a second `cluster.id`, and this version in the copy.
   static let journalOwner = "(0.5 or later: start that release once, so that it replays the journal)"
   static let versionWithJournal = "2"
 
@@ -17,15 +18,15 @@ extension LogDirectory {
 
   /// Whether the logs may lack records that only the journal has.
   package var hasJournalGuard: Bool {
-    [Self.metaFile, Self.metaCopy].contains { (try? text($0))?.contains(Self.journalOwner) == true }
+    [Self.metaFile, Self.metaCopy].compactMap { try? text($0) }.contains {
+      $0.contains(Self.journalGuard) || $0.contains(Self.journalOwner)
+    }
   }
 
   /// Adds or removes the guard, durably.
   package func setJournalGuard(_ isGuarded: Bool) throws(LogError) {
     guard isGuarded || hasJournalGuard, let identity = try properties() else { return }
-    let stranger = isGuarded ? "cluster.id=\(Self.journalOwner)\n" : ""
-    let version = isGuarded ? Self.versionWithJournal : "1"
-    try write(Self.metaCopy, stranger + Self.text(of: identity, version: version))
-    try write(Self.metaFile, stranger + Self.text(of: identity, version: "1"))
+    let text = (isGuarded ? Self.journalGuard : "") + Self.text(of: identity)
+    for name in [Self.metaCopy, Self.metaFile] { try write(name, text) }
   }
 }

@@ -15,10 +15,10 @@ struct OffloadMark {
   var upTo: Offset
   /// The epochs of the records below `upTo`. No scan of the segments could find them again.
   var epochs: EpochCache
-  /// A second copy of the producers' snapshot at `upTo`, for the same reason. Empty in a mark of release 0.4.
+  /// A second copy of the producers' snapshot at `upTo`, for the same reason. A stored mark may lack it.
   var snapshot: [UInt8] = []
 
-  /// Release 0.4 skips a word of the first line that is no number.
+  /// Tells the snapshot from the numbers of the first line.
   private static let snapshotPrefix = "producers:"
 
   var bytes: [UInt8] {

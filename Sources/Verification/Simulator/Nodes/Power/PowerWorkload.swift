@@ -11,7 +11,7 @@ import SimulatedMachine
 /// - J1: a log keeps the records that it calls durable. In the ISR, it keeps all committed records.
 /// - J2: a log comes back as it was, without gaps. Only its end may be missing.
 /// - J3: records that were truncated, and logs that were removed, do not come back once that is durable.
-/// - J4: while only the journal has a record, the directory has the guard against older programs.
+/// - J4: while only the journal has a record, the directory has the guard that says so.
 /// - J5: a start reports damage in the journal if there is some, and only then.
 /// - J6: the journal has no record whose segment is gone, unless the whole log was replaced.
 /// - J7: a leader whose fsync hangs hands over its partition within 30 s.
@@ -193,7 +193,7 @@ final class PowerWorkload: Workload {
     guard replicas.contains(where: { $0.log.durableEnd > $0.log.recoveryPoint }) else { return }
     storm.invariants.require(
       LogDirectory(path: PowerCutTrial.directory, fileSystem: trial.disk).hasJournalGuard,
-      "J4: an older release would start on the directory of node \(index + 1), without its journal")
+      "J4: node \(index + 1) would not miss its journal")
   }
 
   /// Flips a bit in a round that sound ones follow. Returns false if there is none.
