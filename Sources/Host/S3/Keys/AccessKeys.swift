@@ -1,6 +1,6 @@
 import JSON
-import Libc
 import Machine
+import WebClient
 
 /// The keys with which requests are signed.
 struct AccessKeys: Hashable {
@@ -36,12 +36,9 @@ extension AccessKeys {
 
   /// Reads a time of RFC 3339. Without a zone it is in UTC.
   private static func seconds(of text: String) -> Int64? {
-    // `strptime` knows no fraction of a second.
-    let zone = text.dropFirst(19).drop { $0 == "." || $0.isNumber }.uppercased()
-    let plain = "\(text.prefix(10)) \(text.dropFirst(11).prefix(8))\(zone.isEmpty ? "Z" : zone)"
-    var parts = tm()
-    guard plain.withCString({ strptime($0, "%Y-%m-%d %H:%M:%S%z", &parts)?.pointee == 0 }) else { return nil }
-    let offset = Int64(parts.tm_gmtoff)
-    return Int64(timegm(&parts)) - offset
+    // libcurl reads the form `20130523 20:30:00 -0330`, which has no fraction of a second.
+    let (day, time) = (text.prefix(10).filter { $0 != "-" }, text.dropFirst(11).prefix(8))
+    let zone = text.dropFirst(19).drop { $0 == "." || $0.isNumber }.filter { $0 != ":" }
+    return time.count == 8 ? WebText.seconds(ofDate: "\(day) \(time) \(zone)") : nil
   }
 }
