@@ -123,14 +123,11 @@ enum Users {
 
   private static func readPassword(_ arguments: Arguments) async throws -> String {
     let input = try InputSource()
-    var lines = SavedLines()
     var bytes: [UInt8] = []
-    var count = 0
-    while !bytes.contains(UInt8(ascii: "\n")), count < 64 << 10 {
+    while !bytes.contains(UInt8(ascii: "\n")), bytes.count < 64 << 10 {
       let chunk = try await input.chunk()
-      bytes += try lines.add(chunk)
+      bytes += chunk
       if chunk.isEmpty { break }
-      count += chunk.count
     }
     let password = String(String(savedText: bytes).unicodeScalars.prefix { $0 != "\n" && $0 != "\r" })
     guard !password.isEmpty else {
