@@ -46,7 +46,8 @@ def settings(cli, topic):
 
 def test_records_that_the_topic_would_now_reject_are_restored_with_its_settings(cli, topic, file):
     cli("topics", "alter", topic, "-c", "retention.ms=-1", "-c", "streamsocial.balance=false")
-    cli("produce", topic, given=OLD + '{"key": "gone", "value": null}\n' + "x" * 5000 + "\n" + "no key\n" * 300)
+    cli("produce", topic, "--allow-expired", given=OLD + '{"key": "gone", "value": null}\n')
+    cli("produce", topic, given="x" * 5000 + "\n" + "no key\n" * 300)
     strict = ["cleanup.policy=compact", "max.message.bytes=500", "message.timestamp.type=LogAppendTime"]
     cli("topics", "alter", topic, *[f"--config={setting}" for setting in strict])
     assert json.loads(cli("topics", "save", topic, file, "-o", "json"))["records"] == 303
@@ -69,7 +70,8 @@ def test_a_retention_that_came_from_the_brokers_moves_with_the_topic(start_clust
 def test_expired_records_are_restored_only_with_a_chosen_retention(cli, topic, file):
     # The new record keeps the segment alive.
     cli("produce", topic, "-p", 0, given="new\n")
-    assert "warning: records are older than retention.ms" in cli("produce", topic, given=OLD)
+    assert "older than retention.ms" in cli("produce", topic, given=OLD, code=1)
+    cli("produce", topic, "--allow-expired", given=OLD)
     cli("topics", "save", topic, file)
     assert "--config retention.ms=-1" in cli("topics", "restore", f"{topic}-2", file, code=1)
     assert "2 records" in cli("topics", "restore", f"{topic}-2", file, "--config", "retention.ms=-1")

@@ -188,11 +188,11 @@ def test_produce_writes_everything_although_its_output_is_closed(cluster, cli, t
     assert cli("consume", topic, "-e", "--values").text == "a\na\n"
 
 
-def test_a_field_spans_lines_with_a_warning(cli, topic):
+def test_a_field_spans_lines_only_with_binary(cli, topic):
     words = ["produce", topic, "-f", r"%v|%k\n", "-o", "%v;"]
-    assert "warning" not in cli(*words, given="a|1\n").error
-    ended = cli(*words, given="a|1\nb\nc|2\n")
-    assert ended.text == "a;b\nc;" and "record 2 lacks a delimiter" in ended.error
+    refused = cli(*words, given="a|1\nb\nc|2\n", may_fail=True)
+    assert refused.code == 1 and "record 2" in refused.error and "--raw" in refused.error
+    assert cli(*words, "--binary", given="a|1\nb\nc|2\n").text == "a;b\nc;"
 
 
 def test_a_bad_line_says_how_many_records_were_written(cli, topic, tmp_path):
@@ -207,7 +207,7 @@ def test_headers_keep_their_values(cli, topic):
         r'{"headers": [ {"key": "},\"\\", "value": 1.10} , {"key": "b", "value": [1,2]}, {"key": "c"} ] }',
         '{"headers": []}',
     ]
-    cli("produce", topic, given="\n".join(lines))
+    cli("produce", topic, "--tombstone", given="\n".join(lines))
     assert "vaule" in cli("produce", topic, given='{"headers": [{"key": "a", "vaule": "b"}]}', may_fail=True).error
     printed = cli("consume", topic, "-e", "-f", r"%h\n").text
     assert printed.splitlines() == ["id=12345678901234567890123", r'},"\=1.10,b=[1,2],c=NULL', ""]

@@ -13,10 +13,7 @@ from support.waiting import until
 FORMS = {
     "UTF-8 with a mark": lambda text: text.encode("utf-8-sig"),
     "CR LF": lambda text: text.replace("\n", "\r\n").encode(),
-    "CR": lambda text: text.replace("\n", "\r").encode(),
     "no final newline": lambda text: text.rstrip("\n").encode(),
-    "PowerShell": lambda text: text.replace("\n", "\r\n").encode("utf-16"),
-    "UTF-16BE without a mark": lambda text: text.encode("utf-16-be"),
 }
 HOSTILE = "a\x1b[2J\x9b\x7f\u202eb"
 ESCAPED = r"a\u001b[2J\u009b\u007f\u202eb"
@@ -50,10 +47,10 @@ def test_binary_input_stays_exact(cli, topic, options):
     assert cli("consume", topic, "-e", "-f", "%v").out == value
 
 
-def test_broken_text_is_refused_with_its_file(cluster, topic, tmp_path):
-    (tmp_path / "cut").write_bytes("a\nb".encode("utf-16")[:-1])
-    ended = run(cluster.program, "produce", topic, tmp_path / "cut", "-b", cluster.bootstrap)
-    assert ended.code == 1 and f"{tmp_path}/cut: " in ended.error and "UTF-16" in ended.error
+def test_json_that_is_not_utf8_is_refused_with_its_file(cluster, topic, tmp_path):
+    (tmp_path / "wide").write_bytes('{"value": 1}\n'.encode("utf-16"))
+    ended = run(cluster.program, "produce", topic, tmp_path / "wide", "-b", cluster.bootstrap)
+    assert ended.code == 1 and f"{tmp_path}/wide: " in ended.error and "iconv" in ended.error
 
 
 def on_terminal(cluster, *words):

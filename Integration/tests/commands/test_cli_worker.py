@@ -18,8 +18,9 @@ from support.waiting import until
 
 
 def consume(cluster: Cluster, topic: str, *words: object) -> Ended:
-    """A worker of the group that has the topic's name."""
-    return run(PROGRAM, "consume", topic, "--share-group", topic, "-b", cluster.bootstrap, *words, limit=120)
+    """A worker of the group that has the topic's name. Apache Kafka has no dead-letter topics."""
+    group = ["--share-group", topic, "--no-dead-letters"]
+    return run(PROGRAM, "consume", topic, *group, "-b", cluster.bootstrap, *words, limit=120)
 
 
 def produce(cluster: Cluster, topic: str, *lines: str) -> None:
@@ -82,6 +83,7 @@ def test_a_new_group_gets_old_records_and_locks_only_those_that_it_prints(cluste
 def test_a_record_that_was_not_written_comes_again(cluster: Cluster, topic: str, option: str) -> None:
     produce(cluster, topic, "a")
     words = ["consume", topic, option, topic, "-n", "1", "--values", "-b", cluster.bootstrap]
+    words += ["--no-dead-letters"] if option == "--share-group" else []
     reading, writing = os.pipe()
     os.close(reading)
     subprocess.run([PROGRAM, *words], stdout=writing, timeout=120, check=True)
@@ -108,7 +110,7 @@ def test_a_lock_lasts_until_ctrl_c(cluster: Cluster, tmp_path: pathlib.Path) -> 
     produce(cluster, topic, "old")
     said = tmp_path / "said"
     job = """'trap "echo ended; exit" TERM; sleep 17; echo outlasted; sleep 600 & wait'"""
-    with running(cluster, f"streamsocial consume {topic} --share-group {topic} --exec {job}", said):
+    with running(cluster, f"streamsocial consume {topic} --share-group {topic} --no-dead-letters --exec {job}", said):
         until(lambda: "outlasted" in said.read_text(), 120, "the command has outlasted a lock")
         produce(cluster, topic, "new")
         assert consume(cluster, topic, "-n", 1, "--values").text == "new\n"
@@ -127,6 +129,7 @@ def test_a_lock_lasts_until_ctrl_c(cluster: Cluster, tmp_path: pathlib.Path) -> 
         ("--exec true", "needs --share-group"),
         ("--share-group g --job-timeout 1", "needs --exec"),
         ("--grace-period 1", "needs --share-group"),
+        ("--no-dead-letters", "needs --share-group"),
     ],
 )
 def test_options_that_do_not_fit_are_refused(words: str, reason: str, tmp_path: pathlib.Path) -> None:

@@ -75,7 +75,7 @@ def test_what_people_type_works(cli, topic, tmp_path):
     """Options of kcat and rpk, and lines that are not JSON."""
     cli("produce", topic, "-q", given="hello\n")
     cli("produce", topic, "-K:", "-q", given="ada:hi\n")
-    (tmp_path / "records").write_text('{"key": "bob", "value": 3}\nplain\n')
+    (tmp_path / "records").write_text('{"key": "bob", "value": 3}\n{"value": "plain"}\n')
     cli("produce", topic, tmp_path / "records", "-qp0")
     assert set(cli("consume", topic, "-e", "-f%k=%v\\n").text.splitlines()) == {"=hello", "ada=hi", "bob=3", "=plain"}
     refused = cli("produce", topic, given='{"user": 1}\n', may_fail=True)

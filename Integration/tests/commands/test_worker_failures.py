@@ -46,6 +46,7 @@ class Queue:
         self.name = folder.name
         self.workers = []
         cluster.create_topic(self.name, partitions, len(cluster.founders))
+        configure(cluster, self.name, {"streamsocial.retry.backoff.ms": "0"})
 
     def __enter__(self):
         return self
@@ -228,7 +229,7 @@ def test_an_empty_dead_letter_record_is_not_redriven(queue, copies):
     queue.cli("produce", queue.name, "--key", "k", given=job)
     ok(*queue.command("--exec", "exit 65", "-n", 1))
     queue.wait_for_dead_letters(1)
-    lines = queue.cli("consume", dead_letters, "-e") + "\nother"
+    lines = queue.cli("consume", dead_letters, "-e") + '\n{"value": "other"}'
     redrive = run(PROGRAM, "produce", queue.name, "-b", queue.cluster.bootstrap, given=lines)
     assert redrive.code == 1 and f"{dead_letters}-0 offset 0" in redrive.error
     assert queue.cli("consume", queue.name, "-e", "--values").splitlines() == [job, "other"]
@@ -241,7 +242,10 @@ def test_a_redrive_skips_the_jobs_of_another_topic(queue):
         queue.cli("produce", topic, given=topic)
         queue.cli("consume", topic, "--share-group", queue.name, "--exec", "exit 65", "-n", 1)
     queue.wait_for_dead_letters(2)
-    queue.cli("produce", "invoices", "--redrive", given=queue.cli("consume", dead_letters, "-e"))
+    failed = queue.cli("consume", dead_letters, "-e")
+    refused = run(PROGRAM, "produce", "invoices", "-b", queue.cluster.bootstrap, given=failed)
+    assert refused.code == 1 and f"failed in {queue.name}" in refused.error
+    queue.cli("produce", "invoices", "--redrive", given=failed)
     assert queue.cli("consume", "invoices", "-e", "--values").split() == ["invoices"] * 2
 
 
@@ -288,7 +292,7 @@ def test_seek_lists_a_repeated_topic_once(queue):
 
 def test_advice_with_two_commands_puts_only_the_last_on_its_own_line(queue):
     queue.send("a")
-    ok(*queue.command("--exec", "false", "-n", 5))
+    ok(*queue.command("--exec", "false", "-n", 5, "--no-dead-letters"))
 
     def commands():
         lines = run(PROGRAM, "status", "-b", queue.cluster.bootstrap).text.splitlines()
@@ -364,8 +368,9 @@ def test_a_looping_record_is_reported_as_dropped_beside_other_failures(start_clu
     queue.cli("topics", "alter", queue.name, "--config", "errors.deadletterqueue.group.enable=true")
     # The target is still missing, so the failed records wait and are then handled together.
     configure(queue.cluster, queue.name, {"errors.deadletterqueue.topic.name": target})
-    looping = json.dumps({"headers": {"__dlq.errors.topic": target}})
-    queue.cli("produce", queue.name, given=f"a\nb\n{looping}\nc")
+    looping = {"value": "again", "headers": {"__dlq.errors.topic": target}}
+    jobs = [{"value": "a"}, {"value": "b"}, looping, {"value": "c"}]
+    queue.cli("produce", queue.name, "--copy-dead-letters", given="\n".join(map(json.dumps, jobs)))
     ok(*queue.command("--exec", "exit 1", "-n", 20))
     queue.cli("topics", "create", target, "--config", "errors.deadletterqueue.group.enable=true")
     until(lambda: "dropped" in run(PROGRAM, "losses", "-b", queue.cluster.bootstrap).text, 60, "the loss is listed")
@@ -376,7 +381,7 @@ def test_the_alert_about_a_dropped_job_survives_a_restart_until_it_is_acknowledg
     cluster = start_cluster(brokers=1, properties=PROPERTIES)
     queue = Queue(cluster, tmp_path)
     queue.send("exit 65", "exit 1")
-    ok(*queue.command("--exec", "sh", "-n", 6))
+    ok(*queue.command("--exec", "sh", "-n", 6, "--no-dead-letters"))
 
     def alerting():
         status = cluster.status()

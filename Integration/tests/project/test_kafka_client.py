@@ -32,6 +32,7 @@ def write_package(page, folder):
     return "-c", "release", "--package-path", folder, "--scratch-path", RELEASE.parent
 
 
+@pytest.mark.embedded_only
 def test_the_documented_program_builds_and_runs(cluster, tmp_path):
     swift("build", *write_package("reference/kafka-client.md", tmp_path), "--product", "Letters")
     program = RELEASE / "Letters"

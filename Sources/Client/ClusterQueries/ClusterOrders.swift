@@ -29,7 +29,6 @@ package struct ClusterOrders {
   private static let ticketTag: UInt32 = 10_000
 
   /// Changes a mirror or marks with a fresh ticket, so that the controller refuses the request if it comes late.
-  /// Controllers of release 0.3 have no tickets.
   package func alterWithTicket(_ changes: [(SettingsOwner, SettingChanges)]) throws {
     var request = Self.request(for: changes)
     var question = IncrementalAlterConfigsRequest()

@@ -1,3 +1,5 @@
+import Libc
+
 /// Where to begin and end in each partition: `start`, `42`, `+5`, `-10`, `@-1h`, `10:20`, `@t1:t2`.
 public struct OffsetRange: Sendable, Equatable {
   /// A place in a partition's log.
@@ -112,33 +114,17 @@ public enum TimePoint {
     return total
   }
 
-  private static func length(ofMonth month: Int64, in year: Int64) -> Int64 {
-    guard month == 2 else { return [4, 6, 9, 11].contains(month) ? 30 : 31 }
-    return year.isMultiple(of: year.isMultiple(of: 100) ? 400 : 4) ? 29 : 28
-  }
-
+  /// The C library parses it, because the broker links this module, and must not load Foundation.
   private static func date(_ text: String) -> Int64? {
-    var text = text[...]
-    if text.hasSuffix("Z") { text = text.dropLast() }
-    let halves = text.split(whereSeparator: { $0 == "T" || $0 == " " })
-    guard (1...2).contains(halves.count) else { return nil }
-    let day = halves[0].split(separator: "-").map { Int64($0) }
-    guard day.count == 3, let year = day[0], let month = day[1], let dayOfMonth = day[2], (1970...9999).contains(year),
-      (1...12).contains(month), (1...length(ofMonth: month, in: year)).contains(dayOfMonth)
-    else { return nil }
-    var seconds = Int64(0)
-    if halves.count == 2 {
-      let parts = halves[1].split(separator: ":").map { Int64($0) }
-      guard (2...3).contains(parts.count), let hour = parts[0], let minute = parts[1],
-        let second = parts.count == 3 ? parts[2] : 0, (0...23).contains(hour), (0...59).contains(minute),
-        (0...60).contains(second)
-      else { return nil }
-      seconds = hour * 3600 + minute * 60 + second
+    let bare = text.hasSuffix("Z") ? String(text.dropLast()) : text
+    for format in ["%Y-%m-%d", "%Y-%m-%dT%H:%M", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M:%S"] {
+      var parts = tm()
+      guard bare.withCString({ strptime($0, format, &parts)?.pointee == 0 }) else { continue }
+      // `timegm` turns February 30 into a day of March.
+      let day = parts.tm_mday
+      let seconds = Int64(timegm(&parts))
+      return parts.tm_mday == day && seconds >= 0 ? seconds * 1000 : nil
     }
-    // Days since 1970 in the Gregorian calendar, with years that begin in March.
-    let shifted = month <= 2 ? year - 1 : year
-    let dayOfYear = (153 * (month + (month > 2 ? -3 : 9)) + 2) / 5 + dayOfMonth - 1
-    let days = shifted * 365 + shifted / 4 - shifted / 100 + shifted / 400 + dayOfYear - 719_468
-    return (days * 86_400 + seconds) * 1000
+    return nil
   }
 }

@@ -27,9 +27,9 @@ package enum RecordJSON {
     return JSON.object(members).text()
   }
 
-  /// What `produce` reads: the same format, with all members optional. Headers may also be an object. A value that is
-  /// neither text nor null is sent as JSON, exactly as it is written.
-  package static func record(_ line: [UInt8]) throws -> RecordFields {
+  /// What `produce` reads: the same format, in which only the value is required. Headers may also be an object. A
+  /// value that is neither text nor null is sent as JSON, exactly as it is written.
+  package static func record(_ line: [UInt8], allowsMissingValue: Bool = false) throws -> RecordFields {
     let members: [(name: String, value: JSON, text: [UInt8])]
     do throws(JSONError) { members = try JSON.members(of: line) } catch {
       throw RecordInputError(
@@ -37,12 +37,14 @@ package enum RecordJSON {
           "\(error). A line is an object like {\"key\": \"ada\", \"value\": \"hello\"}")
     }
     var record = RecordFields()
+    var hasValue = false
+    var ignored: String?
     for (name, value, text) in members {
       switch name {
       case "key": record.key = bytes(value, text)
-      case "value": record.value = bytes(value, text)
+      case "value": (record.value, hasValue) = (bytes(value, text), true)
       case "key_base64": record.key = try base64(name, value)
-      case "value_base64": record.value = try base64(name, value)
+      case "value_base64": (record.value, hasValue) = (try base64(name, value), true)
       case "headers": record.headers = try headers(value, text)
       case "partition": record.partition = try partition(value)
       case "timestamp":
@@ -51,9 +53,9 @@ package enum RecordJSON {
         }
         if time >= 0 { record.timestamp = Int64(time) }
       // `consume` prints these, too. Here the command decides the topic, and the broker the offset.
-      case "topic": record.topic = value.string ?? ""
-      case "delivery_count": break
-      case "offset": record.offset = Int64(value.integer ?? -1)
+      case "topic": (record.topic, ignored) = (value.string ?? "", name)
+      case "delivery_count": ignored = name
+      case "offset": (record.offset, ignored) = (Int64(value.integer ?? -1), name)
       case "saved_topic": throw RecordInputError(reason: "this is a saved topic, which `topics restore` reads")
       case "transaction_of_producer", "commit_of_producer":
         throw RecordInputError(
@@ -65,6 +67,13 @@ package enum RecordJSON {
           ?? "; the names are \(known.joined(separator: ", "))"
         throw RecordInputError(reason: "unknown name “\(name)”\(hint)")
       }
+    }
+    if let ignored, record.topic.isEmpty || record.offset < 0 {
+      throw RecordInputError(
+        reason: "“\(ignored)” would not be stored. It is accepted only as `consume` prints it, with both topic and offset")
+    }
+    guard hasValue || allowsMissingValue else {
+      throw RecordInputError(reason: "the object has no value. For a tombstone, give \"value\": null, or add --tombstone")
     }
     return record
   }

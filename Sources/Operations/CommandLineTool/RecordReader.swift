@@ -14,33 +14,33 @@ public struct RecordReader: Sendable {
   /// The number of records returned so far.
   public private(set) var count = 0
 
+  private let keepsFieldsInLines: Bool
+
+  /// - Parameter keepsFieldsInLines: whether a line that lacks a delimiter is an error. Otherwise its field continues in
+  ///   the next line.
   /// - Throws: if the format has fields that cannot be read, or two text fields with nothing between them.
-  public init(_ format: RecordFormat) throws(RecordInputError) {
+  public init(_ format: RecordFormat, keepsFieldsInLines: Bool = false) throws(RecordInputError) {
     pieces = format.pieces
+    self.keepsFieldsInLines = keepsFieldsInLines
     try Self.check(format.pieces, inHeader: false)
   }
 
-  /// Each line has a key, a delimiter and a value. A line without the delimiter is only a value (as in kcat -K).
-  public init(keyDelimiter: [UInt8]) throws(RecordInputError) {
-    guard !keyDelimiter.isEmpty else { throw RecordInputError(reason: "the key delimiter is empty") }
-    pieces = [.text(.key, .plain), .literal(keyDelimiter), .text(.value, .plain), .literal([0x0A])]
-    isLineWithKey = true
-  }
-
-  private var isLineWithKey = false
-  /// The number of the first record with a field that continues in the next line, because its line lacks the delimiter.
-  package private(set) var firstJoinedRecord: Int?
+  var unreadBytes: Int { buffer.count - start }
 
   public mutating func add(_ bytes: some Sequence<UInt8>) { buffer += bytes }
   public mutating func end() { isAtEnd = true }
 
   /// The next record. Nil if more input is needed, or everything was read.
   public mutating func next() throws(RecordInputError) -> RecordFields? {
-    guard start < buffer.count else { return nil }
+    guard start < buffer.count else {
+      consumed += start
+      (buffer, start) = ([], 0)
+      return nil
+    }
     var cursor = Cursor(position: start)
     var record = RecordFields()
     do throws(Halt) {
-      if isLineWithKey { try keyedLine(into: &record, &cursor) } else { try read(pieces, into: &record, &cursor) }
+      try read(pieces, into: &record, &cursor)
     } catch {
       switch error {
       case .needsMore where !isAtEnd:
@@ -57,7 +57,6 @@ public struct RecordReader: Sendable {
     guard cursor.position > start else { throw failure("the format reads nothing from the input") }
     start = cursor.position
     count += 1
-    if cursor.hasJoinedLines, firstJoinedRecord == nil { firstJoinedRecord = count }
     return record
   }
 
@@ -76,21 +75,6 @@ public struct RecordReader: Sendable {
     var valueLength: Int64?
     var topicLength: Int64?
     var headerCount: Int64?
-    var hasJoinedLines: Bool = false
-  }
-
-  private func keyedLine(into record: inout RecordFields, _ cursor: inout Cursor) throws(Halt) {
-    guard case .literal(let delimiter) = pieces[1] else { return }
-    let end = find([0x0A], from: cursor.position) ?? (isAtEnd ? buffer.count : nil)
-    guard let end else { throw .needsMore }
-    let line = buffer[cursor.position..<end]
-    cursor.position = min(end + 1, buffer.count)
-    if let place = find(delimiter, from: line.startIndex), place + delimiter.count <= end {
-      record.key = Array(line[..<place])
-      record.value = Array(line[(place + delimiter.count)...])
-    } else {
-      record.value = Array(line)
-    }
   }
 
   private func read(_ pieces: [RecordFormat.Piece], into record: inout RecordFields, _ cursor: inout Cursor)
@@ -152,10 +136,15 @@ public struct RecordReader: Sendable {
       guard buffer.count - from >= size else { throw .needsMore }
       end = from + size
     } else if let delimiter {
-      guard let found = find(delimiter, from: from) ?? (isAtEnd && mayEndHere ? buffer.count : nil) else {
-        throw .needsMore
+      let place = buffer.firstIndex(ofBytes: delimiter, from: from)
+      if keepsFieldsInLines, !delimiter.contains(0x0A),
+        buffer.firstIndex(ofByte: 0x0A, in: from..<(place ?? buffer.count)) != nil
+      {
+        throw .wrong(
+          "its line lacks “\(String(decoding: delimiter, as: UTF8.self))”. For lines with an optional key, use "
+            + "--key-delimiter, and for whole lines --raw. If fields may span lines, add --binary")
       }
-      if !delimiter.contains(0x0A), buffer[from..<found].contains(0x0A) { cursor.hasJoinedLines = true }
+      guard let found = place ?? (isAtEnd && mayEndHere ? buffer.count : nil) else { throw .needsMore }
       end = found
     } else {
       guard isAtEnd else { throw .needsMore }
@@ -163,16 +152,6 @@ public struct RecordReader: Sendable {
     }
     cursor.position = end
     return Array(buffer[from..<end])
-  }
-
-  private func find(_ delimiter: [UInt8], from: Int) -> Int? {
-    guard let first = delimiter.first else { return nil }
-    var place = from
-    while let found = buffer[place...].firstIndex(of: first) {
-      if buffer[found...].starts(with: delimiter) { return found }
-      place = found + 1
-    }
-    return nil
   }
 
   private func number(_ coding: RecordFormat.NumberCoding, _ cursor: inout Cursor) throws(Halt) -> Int64 {

@@ -1,16 +1,27 @@
-/// Splits chunks of bytes into lines, which end with LF or CR LF.
+/// Collects chunks of bytes, and passes on whole lines. It searches each byte once, however long its line is.
 package struct WholeLines {
-  private var rest: [UInt8] = []
+  /// The line that has begun, but not ended.
+  package private(set) var rest: [UInt8] = []
 
   package init() {}
 
-  /// Whether a line has begun, but not ended.
-  package var isWithinLine: Bool { !rest.isEmpty }
-
-  /// The lines that this chunk completes, without their ends.
+  /// The lines that this chunk completes, without their line feeds. An empty chunk completes the last line.
   package mutating func add(_ chunk: [UInt8]) -> [[UInt8]] {
-    var lines = (rest + chunk).split(separator: 0x0A, omittingEmptySubsequences: false)
-    rest = Array(lines.removeLast())
-    return lines.map { Array($0.last == 0x0D ? $0.dropLast() : $0) }
+    var lines: [[UInt8]] = []
+    var start = 0
+    while let end = chunk.firstIndex(ofByte: 0x0A, in: start..<chunk.count) {
+      lines.append(takeLine(endingWith: chunk[start..<end]))
+      start = end + 1
+    }
+    rest += chunk[start...]
+    if chunk.isEmpty, !rest.isEmpty { lines.append(takeLine(endingWith: [])) }
+    return lines
+  }
+
+  private mutating func takeLine(endingWith end: ArraySlice<UInt8>) -> [UInt8] {
+    guard !rest.isEmpty else { return Array(end) }
+    rest += end
+    defer { rest = [] }
+    return rest
   }
 }

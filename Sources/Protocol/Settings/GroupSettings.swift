@@ -27,8 +27,13 @@ public enum GroupSettings {
   public static let deadLetterCopiesRecord = Setting(
     "errors.deadletterqueue.copy.record.enable", .boolean, "false", .anyTime)
   public static let retryBackoffMs = Setting("streamsocial.retry.backoff.ms", .int(0...3_600_000), "0", .anyTime)
+  public static let retryBackoffMaxMs = Setting("streamsocial.retry.backoff.max.ms", .int(0...3_600_000), "0", .anyTime)
   /// Apache Kafka 4.3 refuses these, so they are shown only where they are set.
-  public static let unlisted = [deadLetterTopic, deadLetterCopiesRecord, retryBackoffMs]
+  public static let unlisted = [deadLetterTopic, deadLetterCopiesRecord, retryBackoffMs, retryBackoffMaxMs]
+  /// Our workers give these to a group that they create, so brokers show them to whoever may join it.
+  public static let givenByWorkers = [
+    shareIsolationLevel, deadLetterTopic, deadLetterCopiesRecord, retryBackoffMs, retryBackoffMaxMs,
+  ]
 
   public static let table = SettingTable(
     [

@@ -40,6 +40,7 @@ extension Setting {
     "share.record.lock.duration.ms": "The duration of an acquisition lock. When it expires, the record is redelivered.",
     "share.renew.acknowledge.enable": "Whether a member may renew the lock of a record.",
     "share.session.timeout.ms": "A member that sends no heartbeat for this long is removed from the share group.",
+    "streamsocial.retry.backoff.max.ms": "The backoff doubles after each failed attempt, up to this limit.",
     "streamsocial.retry.backoff.ms": "The backoff before a released record is redelivered.",
     "flush.messages": "The log is fsynced after this many records. With 1, fsync precedes each acknowledgement.",
     "follower.replication.throttled.replicas": "The followers that are throttled, beside those that are being added.",

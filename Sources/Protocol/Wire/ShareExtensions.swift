@@ -1,7 +1,7 @@
 import Primitives
 
 /// Flags that extend Kafka's requests for share groups. Each is an empty tagged field at the top level of a request.
-/// Apache Kafka and releases before 0.6 ignore them.
+/// Apache Kafka ignores them.
 package enum ShareExtension: UInt32 {
   /// DescribeShareGroupOffsets: also return each group's ``ShareOffsetReset``.
   case includeOffsetReset = 10_030
@@ -13,6 +13,8 @@ package enum ShareExtension: UInt32 {
   case includeEpochs = 10_033
   /// Produce: dead-letter records, which may exceed `max.message.bytes`. Needs ClusterAction.
   case oversizedDeadLetters = 10_034
+  /// ShareGroupDescribe: also return each group's ``ShareGroupSetting`` list, even if the group does not exist.
+  case includeSettings = 10_035
 
   package func isSet(in tags: UnknownTags) -> Bool { tags.fields.contains { $0.tag == rawValue } }
 
@@ -29,4 +31,20 @@ package struct ShareOffsetReset: WireStruct {
   package init() {}
 
   package mutating func code(_ c: inout Coder) throws(DecodeError) { try c.nullableString(&value) }
+}
+
+/// One of the settings that a worker gives a new group, for members that have Read on it but not DescribeConfigs.
+package struct ShareGroupSetting: WireStruct {
+  package var name: String = ""
+  /// Nil if the group does not set it.
+  package var value: String?
+
+  package static let tag = ShareExtension.includeSettings.rawValue
+
+  package init() {}
+
+  package mutating func code(_ c: inout Coder) throws(DecodeError) {
+    try c.string(&name)
+    try c.nullableString(&value)
+  }
 }

@@ -8,8 +8,9 @@ import Testing
     let cluster = try await KafkaTestCluster.start(
       brokers: brokers,
       settings: ["group.share.record.lock.duration.ms": "600000", "group.share.max.record.lock.duration.ms": "600000"])
-    try await Admin.connect(to: cluster.bootstrapServers)
-      .createTopic("jobs", partitions: partitions, replicationFactor: Int16(brokers))
+    let admin = try await Admin.connect(to: cluster.bootstrapServers)
+    try await admin.alterGroup("workers", settings: [("streamsocial.retry.backoff.ms", "0")], timeout: .seconds(60))
+    try await admin.createTopic("jobs", partitions: partitions, replicationFactor: Int16(brokers))
     return cluster
   }
 

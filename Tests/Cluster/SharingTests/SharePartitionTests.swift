@@ -165,6 +165,19 @@ func offsets(_ range: Range<Int64>) -> Range<Offset> { Offset(range.lowerBound).
     #expect(fetch(bob) == ["0-9 x2"])
   }
 
+  @Test func theBackoffDoublesUpToItsLimit() {
+    partition.rules.backoff = .seconds(2)
+    partition.rules.maxBackoff = .seconds(5)
+    for (attempt, seconds) in [(1, 2), (2, 4), (3, 5)] as [(Int, Int64)] {
+      #expect(fetch(ann, 1, isExact: true) == ["0-0 x\(attempt)"])
+      say(.release, 0..<1, by: ann)
+      wait(seconds - 1)
+      #expect(partition.wanted(1, below: Offset(1)) == nil)
+      wait(1)
+    }
+    #expect(fetch(ann, 1, isExact: true) == ["0-0 x4"])
+  }
+
   @Test func oneSlowRecordHoldsTheWindow() {
     partition.rules.windowLength = 100
     #expect(fetch(ann, 500) == ["0-99 x1"])

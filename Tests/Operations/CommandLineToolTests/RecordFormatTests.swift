@@ -104,12 +104,6 @@ import Testing
     #expect(read[0].headers.map(\.name) == [Array("a".utf8), Array("b".utf8)])
   }
 
-  @Test func aLineWithoutTheDelimiterIsAValue() throws {
-    let read = try read("a:1:2\nplain\n\n:x", RecordReader(keyDelimiter: Array(":".utf8)))
-    #expect(read.map(\.key) == [Array("a".utf8), nil, nil, []])
-    #expect(read.map { $0.value.map { String(decoding: $0, as: UTF8.self) } } == ["1:2", "plain", "", "x"])
-  }
-
   @Test(arguments: [
     ("%p %v\\n", "x y\n", "record 1, at byte 0"), ("%p %v\\n", "1 ok\nz no\n", "record 2, at byte 5"),
     ("%v{hex}\\n", "6\n", "odd number"), ("%V{big4}%v", "\0\0\0\u{5}ab", "ends inside"),

@@ -60,6 +60,13 @@ package struct ProducerIdentity: Sendable, Equatable {
   package var epoch: Int16
 }
 
+/// Where a broker has appended a batch.
+struct StoredBatch: Sendable {
+  var baseOffset: Int64
+  /// With `LogAppendTime`, the timestamp that the broker gave the records.
+  var timestamp: Int64?
+}
+
 /// Requests that only the partitions' leader accepts: reading and writing.
 extension BrokerConnection {
   /// From version 13 on, Fetch and Produce have topic ids instead of names.
@@ -114,29 +121,39 @@ extension BrokerConnection {
   package func produce(
     _ batch: [UInt8], to topic: String, _ partition: Int32, timeout: Duration = .seconds(10)
   ) async throws(BrokerError) -> Int64 {
-    try await append(batch, to: topic, partition, timeout: timeout).baseOffset
+    guard let result = try await append([partition: batch], to: topic, timeout: timeout)[partition] else {
+      throw .malformed(address: address.description, reason: "the answer lacks partition \(partition)")
+    }
+    return try result.get().baseOffset
   }
 
-  /// Like `produce`. With `LogAppendTime`, it also returns the timestamp that the broker gave the records.
+  /// Like `produce`, with a batch for each of several partitions in one request.
   func append(
-    _ batch: [UInt8], to topic: String, _ partition: Int32, timeout: Duration
-  ) async throws(BrokerError) -> (baseOffset: Int64, timestamp: Int64?) {
-    var data = ProduceRequest.PartitionProduceData()
-    data.index = partition
-    data.records = .owned(batch)
+    _ batches: [Int32: [UInt8]], to topic: String, timeout: Duration
+  ) async throws(BrokerError) -> [Int32: Result<StoredBatch, BrokerError>] {
     var entry = ProduceRequest.TopicProduceData()
     entry.name = topic
-    entry.partitionData = [data]
+    entry.partitionData = batches.sorted { $0.key < $1.key }.map { partition, batch in
+      var data = ProduceRequest.PartitionProduceData()
+      data.index = partition
+      data.records = .owned(batch)
+      return data
+    }
     var request = ProduceRequest()
     request.acks = -1
     request.timeoutMs = (timeout * 0.9).wholeMilliseconds
     request.topicData = [entry]
     let response = try await send(request, upTo: Self.newestWithNames, timeout: timeout)
-    guard let answer = response.responses.first?.partitionResponses.first else {
-      throw .malformed(address: address.description, reason: "the answer lacks partition \(partition)")
+    var results: [Int32: Result<StoredBatch, BrokerError>] = [:]
+    for answer in response.responses.flatMap(\.partitionResponses) {
+      if let code = ErrorCode(failure: answer.errorCode) {
+        results[answer.index] = .failure(.refused(code: code, message: answer.errorMessage ?? "\(topic)-\(answer.index)"))
+      } else {
+        let timestamp = answer.logAppendTimeMs > 0 ? answer.logAppendTimeMs : nil
+        results[answer.index] = .success(StoredBatch(baseOffset: answer.baseOffset, timestamp: timestamp))
+      }
     }
-    try BrokerError.check(answer.errorCode, answer.errorMessage ?? "\(topic)-\(partition)")
-    return (answer.baseOffset, answer.logAppendTimeMs > 0 ? answer.logAppendTimeMs : nil)
+    return results
   }
 
   /// Gets a new producer id. Any broker can return one.

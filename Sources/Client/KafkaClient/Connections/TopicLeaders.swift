@@ -29,6 +29,11 @@ package struct TopicLeaders {
   private static let pause = Duration.milliseconds(50)
   /// How long to wait for a topic that was just created and that the broker may not know yet.
   private static let newTopicDelay = Duration.milliseconds(300)
+  /// The timeouts of the first and the last tries of an append. The first is just longer than a cluster needs to replace
+  /// a silent leader, and grows with the request, because a broker may fsync each partition.
+  private static let firstAppend = Duration.milliseconds(1500)
+  private static let appendPerPartition = Duration.milliseconds(10)
+  private static let longestAppend = Duration.seconds(10)
 
   /// Finds the topic. Throws UNKNOWN_TOPIC_OR_PARTITION if it does not exist.
   init(_ name: String, servers: String, clientID: String, patience: Patience) async throws(BrokerError) {
@@ -108,6 +113,42 @@ package struct TopicLeaders {
         earlier = error
         await recover(within: left(since: start))
       }
+    }
+  }
+
+  /// Appends a batch to each of these partitions, with one request for each leader. After a temporary error, it sends
+  /// the unconfirmed batches again, so they must be idempotent. Every partition gets a result.
+  mutating func append(_ batches: [Int32: [UInt8]]) async throws -> [Int32: Result<StoredBatch, BrokerError>] {
+    let start = ContinuousClock.now
+    let name = topic.name
+    var results: [Int32: Result<StoredBatch, BrokerError>] = [:]
+    var earlier: BrokerError?
+    var longest = Self.firstAppend + Self.appendPerPartition * batches.count
+    while true {
+      let timeout = min(left(since: start), longest)
+      var failure: BrokerError?
+      try await withLeaders(of: batches.keys.filter { results[$0] == nil }, within: timeout) {
+        connection, led async throws(BrokerError) in
+        let own = Dictionary(uniqueKeysWithValues: led.map { ($0, batches[$0] ?? []) })
+        return try await connection.append(own, to: name, timeout: timeout)
+      } each: { (outcome: Result<[Int32: Result<StoredBatch, BrokerError>], BrokerError>) in
+        switch outcome {
+        case .failure(let error):
+          guard error.maySoonPass else { throw error }
+          failure = error
+        case .success(let answers):
+          for (partition, answer) in answers where batches[partition] != nil {
+            if case .failure(let error) = answer, error.maySoonPass { failure = error } else { results[partition] = answer }
+          }
+        }
+      }
+      if results.count == batches.count { return results }
+      guard let failure else { throw BrokerError.malformed(address: servers, reason: "the answer lacks a partition") }
+      guard patience.recovery > .zero else { throw failure }
+      guard left(since: start) > Self.pause else { throw earlier ?? failure }
+      earlier = failure
+      longest = max(longest, min(longest * 2, Self.longestAppend))
+      await recover(within: left(since: start))
     }
   }
 
@@ -192,7 +233,9 @@ package struct TopicLeaders {
   }
 
   private func leader(of partition: Int32) throws(BrokerError) -> (id: Int32, address: ServerAddress) {
-    guard let found = topic.partitions.first(where: { $0.id == partition }) else {
+    let all = topic.partitions
+    let isInPlace = all.indices.contains(Int(partition)) && all[Int(partition)].id == partition
+    guard let found = isInPlace ? all[Int(partition)] : all.first(where: { $0.id == partition }) else {
       throw .refused(code: .unknownTopicOrPartition, message: "\(topic.name) has no partition \(partition)")
     }
     guard found.leader >= 0, let address = addresses[found.leader] else {

@@ -47,14 +47,14 @@ package struct TopicWriter {
 
   /// The largest size of a batch of several records, below the broker's usual limit of one megabyte.
   package var batchBytes = 900_000
-  /// The timeouts of the first and the last tries. After each, the batch is sent again. The first is just longer than a
-  /// cluster needs to replace a silent leader.
-  private static let firstTry = Duration.milliseconds(1500)
-  private static let longestTry = Duration.seconds(10)
+  /// Batches that are sent together have about this many bytes at most, which bounds the size of a request.
+  private static let roundBytes = 8 << 20
 
   private var leaders: TopicLeaders
   private let codec: CompressionCodec
-  private let producer: ProducerIdentity
+  private var producer: ProducerIdentity
+  /// Whether the last write has failed. The brokers may then have batches that `sequences` does not count.
+  private var isInDoubt = false
   private var sequences: [Int32: Int32] = [:]
   private var turn = 0
 
@@ -66,32 +66,63 @@ package struct TopicWriter {
     patience: TopicLeaders.Patience = .init()
   ) async throws(BrokerError) {
     var leaders = try await TopicLeaders(topic, servers: servers, clientID: clientID, patience: patience)
-    producer = try await leaders.withAnyBroker { connection, left async throws(BrokerError) in
-      try await connection.producerIdentity(timeout: min(left, patience.silence))
-    }
+    producer = try await Self.newIdentity(&leaders)
     self.leaders = leaders
     self.codec = codec
   }
 
+  private static func newIdentity(_ leaders: inout TopicLeaders) async throws(BrokerError) -> ProducerIdentity {
+    let silence = leaders.patience.silence
+    return try await leaders.withAnyBroker { connection, left async throws(BrokerError) in
+      try await connection.producerIdentity(timeout: min(left, silence))
+    }
+  }
+
   /// Writes the records. When all in-sync replicas have them, returns their places, partition by partition.
+  ///
+  /// It works in rounds. A round sends the next batch of each partition, with one request for each leader.
   package mutating func write(_ records: [Record]) async throws -> [Place] {
-    var written: [Place] = []
-    var batches: [Int32: Batch] = [:]
-    for (index, record) in records.enumerated() {
-      let partition = record.partition ?? partition(for: record.key)
-      let timestamp = record.timestamp ?? WallClock.milliseconds
-      var batch = batches.removeValue(forKey: partition) ?? newBatch(for: partition)
-      if !batch.places.isEmpty, batch.builder.uncompressedSize + record.mostBytes > batchBytes {
-        written += try await send(batch, of: records, to: partition)
-        batch = newBatch(for: partition)
+    if isInDoubt {
+      producer = try await Self.newIdentity(&leaders)
+      sequences = [:]
+    }
+    isInDoubt = true
+    let now = WallClock.milliseconds
+    var waiting: [Int32: ArraySlice<Place>] = [:]
+    for index in records.indices {
+      let partition = records[index].partition ?? partition(for: records[index].key)
+      let place = Place(index: index, partition: partition, offset: 0, timestamp: records[index].timestamp ?? now)
+      waiting[partition, default: []].append(place)
+    }
+    var written: [Int32: [Place]] = [:]
+    while !waiting.isEmpty {
+      let round = nextRound(of: records, from: &waiting)
+      let results = try await leaders.append(try round.mapValues { try $0.builder.build() })
+      for (partition, result) in results.sorted(by: { $0.key < $1.key }) {
+        guard let batch = round[partition] else { continue }
+        let places = try await settle(batch, result, of: records, in: partition)
+        written[partition, default: []] += places
       }
-      batch.append(record, at: Place(index: index, partition: partition, offset: 0, timestamp: timestamp))
-      batches[partition] = batch
     }
-    for (partition, batch) in batches.sorted(by: { $0.key < $1.key }) {
-      written += try await send(batch, of: records, to: partition)
+    isInDoubt = false
+    return written.sorted { $0.key < $1.key }.flatMap(\.value)
+  }
+
+  private func nextRound(of records: [Record], from waiting: inout [Int32: ArraySlice<Place>]) -> [Int32: Batch] {
+    var round: [Int32: Batch] = [:]
+    var bytes = 0
+    for (partition, places) in waiting.sorted(by: { $0.key < $1.key }) where bytes < Self.roundBytes {
+      var batch = newBatch(for: partition)
+      for place in places {
+        let record = records[place.index]
+        if !batch.places.isEmpty, batch.builder.uncompressedSize + record.mostBytes > batchBytes { break }
+        batch.append(record, at: place)
+      }
+      waiting[partition] = batch.places.count < places.count ? places.dropFirst(batch.places.count) : nil
+      bytes += batch.builder.uncompressedSize
+      round[partition] = batch
     }
-    return written
+    return round
   }
 
   private struct Batch {
@@ -113,9 +144,11 @@ package struct TopicWriter {
   }
 
   /// Splits a batch that exceeds the topic's `max.message.bytes`, which a writer may not be authorized to read.
-  private mutating func send(_ batch: Batch, of records: [Record], to partition: Int32) async throws -> [Place] {
+  private mutating func settle(
+    _ batch: Batch, _ result: Result<StoredBatch, BrokerError>, of records: [Record], in partition: Int32
+  ) async throws -> [Place] {
     do {
-      return try await send(batch, to: partition)
+      return confirm(batch, try result.get(), in: partition)
     } catch BrokerError.refused(.messageTooLarge, let message) {
       let places = batch.places
       guard places.count > 1 else {
@@ -126,7 +159,8 @@ package struct TopicWriter {
       for half in [places.prefix(places.count / 2), places.dropFirst(places.count / 2)] {
         var smaller = newBatch(for: partition)
         for place in half { smaller.append(records[place.index], at: place) }
-        written += try await send(smaller, of: records, to: partition)
+        let outcome = try await send(smaller, to: partition)
+        written += try await settle(smaller, outcome, of: records, in: partition)
       }
       return written
     }
@@ -144,19 +178,20 @@ package struct TopicWriter {
       var batch = newBatch(for: place.partition)
       batch.builder.codec = codec
       batch.append(original, at: place)
-      do { return try await send(batch, to: place.partition) } catch BrokerError.refused(.messageTooLarge, _) {}
+      let outcome = try await send(batch, to: place.partition)
+      if case .failure(.refused(.messageTooLarge, _)) = outcome { continue }
+      return confirm(batch, try outcome.get(), in: place.partition)
     }
     return nil
   }
 
-  private mutating func send(_ batch: Batch, to partition: Int32) async throws -> [Place] {
-    let bytes = try batch.builder.build()
-    let name = topic.name
-    var patience = Self.firstTry
-    let stored = try await leaders.withLeader(of: partition) { connection, left async throws(BrokerError) in
-      defer { patience = min(patience * 2, Self.longestTry) }
-      return try await connection.append(bytes, to: name, partition, timeout: min(left, patience))
-    }
+  private mutating func send(_ batch: Batch, to partition: Int32) async throws -> Result<StoredBatch, BrokerError> {
+    let results = try await leaders.append([partition: try batch.builder.build()])
+    guard let result = results[partition] else { throw BrokerError.refused(code: .unknownServerError, message: topic.name) }
+    return result
+  }
+
+  private mutating func confirm(_ batch: Batch, _ stored: StoredBatch, in partition: Int32) -> [Place] {
     // Sequence numbers start again at 0 after 2³¹ − 1.
     sequences[partition] = ((sequences[partition] ?? 0) &+ batch.builder.recordCount) & .max
     return batch.places.enumerated().map { number, place in

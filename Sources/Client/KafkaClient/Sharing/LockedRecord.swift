@@ -8,7 +8,7 @@ public struct LockedRecord: Sendable {
   /// How long the lock lasts after the delivery, and after each renewal. Then another worker can get the record.
   public let lockDuration: Duration
 
-  /// Whether its leader supports refunds of delivery attempts. Apache Kafka and release 0.5 do not.
+  /// Whether its leader supports refunds of delivery attempts. Apache Kafka does not.
   package let isRefundable: Bool
   let lockedAt: ContinuousClock.Instant
   let partition: TopicIDPartition

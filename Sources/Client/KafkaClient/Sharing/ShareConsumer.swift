@@ -14,6 +14,7 @@ import Primitives
 public actor ShareConsumer {
   /// How the group came to its place in each topic.
   package nonisolated let beginnings: [String: ShareBeginning]
+  package nonisolated let failedJobs: FailedJobs
   private let membership: ShareMembership
   private let heartbeats: Task<Void, Never>
   private let onTrouble: @Sendable (BrokerError) -> Void
@@ -27,29 +28,33 @@ public actor ShareConsumer {
   /// asks for.
   private static let poll = Duration.milliseconds(100)
 
-  /// Joins the group, and creates it if it is new.
+  /// Joins the group, and creates it if it is new. A new group reads only committed records, retries with exponential
+  /// backoff and gets a dead-letter topic, unless its own settings say otherwise. Throws if it cannot be made so.
   ///
   /// - Parameters:
   ///   - start: where the group begins in a topic that it has never read. By default, the group's
   ///     `share.auto.offset.reset` decides, or else it is `earliest`. Throws if the group cannot start as requested.
+  ///   - deadLetters: false creates no dead-letter topic, so a new group drops the records that fail. Apache Kafka 4.3
+  ///     needs this.
   ///   - timeout: how long to wait for the topics, their leaders and the group's coordinator.
   ///   - onTrouble: receives errors after which the worker continues by itself, for example if a leader has died.
   public static func join(
     _ group: String, topics: [String], bootstrapServers: String, from start: Consumer.Start? = nil,
-    clientID: String = "streamsocial-worker", timeout: Duration = .seconds(30),
+    deadLetters: Bool = true, clientID: String = "streamsocial-worker", timeout: Duration = .seconds(30),
     security: ClientSecurity = .ofThisProcess, onTrouble: @escaping @Sendable (BrokerError) -> Void = { _ in }
   ) async throws(BrokerError) -> ShareConsumer {
     let membership = ShareMembership(group, topics, servers: bootstrapServers, clientID: clientID, security)
-    let beginnings = try await membership.join(from: start, by: .now + timeout)
-    return ShareConsumer(membership, beginnings, onTrouble)
+    let joined = try await membership.join(from: start, wantsDeadLetters: deadLetters, by: .now + timeout)
+    return ShareConsumer(membership, joined.beginnings, joined.failedJobs, onTrouble)
   }
 
   private init(
-    _ membership: ShareMembership, _ beginnings: [String: ShareBeginning],
+    _ membership: ShareMembership, _ beginnings: [String: ShareBeginning], _ failedJobs: FailedJobs,
     _ onTrouble: @escaping @Sendable (BrokerError) -> Void
   ) {
     self.membership = membership
     self.beginnings = beginnings
+    self.failedJobs = failedJobs
     self.onTrouble = onTrouble
     leaders = ShareLeaders()
     heartbeats = Task { await membership.stay(onTrouble) }

@@ -20,7 +20,7 @@ actor ShareMembership {
   /// The error that has ended the heartbeats.
   private var failure: BrokerError?
 
-  static let feature = "share groups; they need StreamSocial 0.5 or Apache Kafka 4.2"
+  static let feature = "share groups; Apache Kafka has them from 4.2 on"
   /// The timeout of a request that can be repeated without harm.
   static let timeout = Duration.seconds(10)
   private static let leavingEpoch: Int32 = -1
@@ -42,20 +42,26 @@ actor ShareMembership {
     return assigned
   }
 
-  /// Gives the group a start in the topics that are new to it, and sends the first heartbeat.
+  /// Gives a new group its settings, and any group a start in the topics that are new to it. Then it sends the first
+  /// heartbeat.
   func join(
-    from start: Consumer.Start?, by deadline: ContinuousClock.Instant
-  ) async throws(BrokerError) -> [String: ShareBeginning] {
+    from start: Consumer.Start?, wantsDeadLetters: Bool, by deadline: ContinuousClock.Instant
+  ) async throws(BrokerError) -> (beginnings: [String: ShareBeginning], failedJobs: FailedJobs) {
     let state = try await clusterState()
     var beginnings: [String: ShareBeginning] = [:]
     while true {
       do throws(BrokerError) {
-        let starts = ShareStarts(group: group, coordinator: try await findCoordinator())
+        let connection = try await findCoordinator()
+        // Start offsets create the group, so the settings come first.
+        let defaults = ShareDefaults(
+          group: group, topics: topics, wantsDeadLetters: wantsDeadLetters, coordinator: connection)
+        let failedJobs = try await defaults.apply()
+        let starts = ShareStarts(group: group, coordinator: connection)
         for topic in state.topics where beginnings[topic.name] == nil {
           beginnings[topic.name] = try await starts.begin(topic.name, at: start)
         }
         try await heartbeat()
-        return beginnings
+        return (beginnings, failedJobs)
       } catch {
         coordinator = nil
         // A topic that was just created may be unknown to some brokers.

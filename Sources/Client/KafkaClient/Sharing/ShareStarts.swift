@@ -65,7 +65,13 @@ struct ShareStarts {
     }
   }
 
-  /// The partitions that have a start offset. Apache Kafka and release 0.5 do not report the setting.
+  /// The topics in which the group has a start offset.
+  func startedTopics() async throws(BrokerError) -> Set<String> {
+    let positions = try await coordinator.sharePositions(of: [group], timeout: timeout)[group]?.get() ?? []
+    return Set(positions.filter { $0.start != nil }.map(\.partition.topic))
+  }
+
+  /// The partitions that have a start offset. Apache Kafka does not report the setting.
   private func describe(
     _ topic: String
   ) async throws(BrokerError) -> (started: Set<TopicPartition>, setting: ShareOffsetReset?) {
@@ -88,8 +94,8 @@ struct ShareStarts {
       guard case .refused(.groupAuthorizationFailed, _) = error else { throw error }
       throw .refused(
         code: .groupAuthorizationFailed,
-        message: "a worker needs Read on the group \(group.debugDescription). To start in \(topic) on Apache Kafka or "
-          + "StreamSocial 0.5, it also needs DescribeConfigs to read \(Self.setting), or a start offset from "
+        message: "a worker needs Read on the group \(group.debugDescription). To start in \(topic) on Apache Kafka, "
+          + "it also needs DescribeConfigs to read \(Self.setting), or a start offset from "
           + "`streamsocial groups seek --share`")
     }
   }

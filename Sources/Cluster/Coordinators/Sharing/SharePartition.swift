@@ -306,7 +306,8 @@ package struct SharePartition: Sendable {
   /// An attempt has failed. With a time, the backoff begins then.
   private mutating func free(_ range: inout InFlightRange, backoffFrom now: Instant?) {
     guard range.deliveries < rules.deliveryLimit else { return abandon(&range, .exhausted) }
-    range.state = if let now, rules.backoff > .zero { .backingOff(until: now + rules.backoff) } else { .available }
+    let backoff = rules.backoff(after: range.deliveries)
+    range.state = if let now, backoff > .zero { .backingOff(until: now + backoff) } else { .available }
     range.isWritten = false
   }
 

@@ -10,8 +10,10 @@ package struct ShareRules: Sendable {
   package var allowsRenewal: Bool
   package var isReadCommitted: Bool
   package var offsetReset: OffsetReset
-  /// How long a record rests after it was released.
+  /// How long a record rests after its first release.
   package var backoff: TimeSpan
+  /// The backoff doubles with each further attempt, up to this.
+  package var maxBackoff: TimeSpan
   /// Nil if the group wants no dead letters.
   package var deadLetterTopic: String?
   package var lettersCopyRecords: Bool
@@ -28,8 +30,15 @@ package struct ShareRules: Sendable {
     isReadCommitted = value(GroupSettings.shareIsolationLevel)?.text == "read_committed"
     offsetReset = value(GroupSettings.shareAutoOffsetReset)?.text.flatMap(OffsetReset.init) ?? .latest
     backoff = .milliseconds(value(GroupSettings.retryBackoffMs)?.number ?? 0)
+    maxBackoff = .milliseconds(value(GroupSettings.retryBackoffMaxMs)?.number ?? 0)
     deadLetterTopic = value(GroupSettings.deadLetterTopic)?.text.flatMap { $0.isEmpty ? nil : $0 }
     lettersCopyRecords = value(GroupSettings.deadLetterCopiesRecord)?.flag == true
+  }
+
+  /// How long a record rests when so many deliveries have failed.
+  func backoff(after deliveries: Int16) -> TimeSpan {
+    let doubled = backoff.milliseconds << min(max(deliveries - 1, 0), 32)
+    return max(backoff, .milliseconds(min(doubled, maxBackoff.milliseconds)))
   }
 
   /// How many records of a batch may be delivered together, after so many deliveries. Nil if any number may.

@@ -69,24 +69,27 @@ struct SavedTopic {
     fileprivate static let start = "{\"crc32c\""
   }
 
+  /// The most bytes of a line that is not a record.
+  private static let longestOtherLine = 4 << 20
+
   /// Passes the file's records to `each`. Throws at the latest at its end, unless the file is whole.
   static func read(_ path: String, _ each: ([RecordFields]) async throws -> Void) async throws -> SavedTopic {
     func damage(_ reason: String) -> ClusterError { ClusterError(.notPossible, "\(path) \(reason)") }
     let source = try InputSource(path)
     var topic: SavedTopic?
     var (seal, isSealed, number) = (Seal(), false, 0)
-    var lines = WholeLines()
+    var (lines, pending) = (WholeLines(), PendingRecords())
+    let foreign = damage("was not written by `topics save`. For the output of `consume`, use `produce`")
     while case let chunk = try await source.chunk(), !chunk.isEmpty {
       var records: [RecordFields] = []
-      for line in lines.add(chunk) {
+      for var line in lines.add(chunk) {
+        if line.last == 0x0D { line.removeLast() }
         number += 1
         isSealed = line.starts(with: Seal.start.utf8) && line.elementsEqual(seal.text.utf8)
         seal.add(line)
         if topic == nil {
           topic = SavedTopic(line)
-          if topic == nil {
-            throw damage("was not written by `topics save`. For the output of `consume`, use `produce`")
-          }
+          if topic == nil { throw foreign }
         } else if !isSealed {
           guard let record = try? RecordJSON.record(line) else {
             throw damage("is damaged in line \(number), or before it. Use another copy")
@@ -94,11 +97,17 @@ struct SavedTopic {
           records.append(record)
         }
       }
-      try await each(records)
+      // A record has no such limit, because it may have been compressed in its topic.
+      if lines.rest.count > longestOtherLine, topic == nil || !lines.rest.starts(with: "{\"topic\"".utf8) {
+        throw topic == nil ? foreign : damage("is damaged in line \(number + 1). Use another copy")
+      }
+      pending.add(records, inputBytes: chunk.count)
+      if pending.isFull { try await each(pending.take()) }
     }
-    guard let topic, isSealed, !lines.isWithinLine else {
+    guard let topic, isSealed, lines.rest.isEmpty else {
       throw damage("is incomplete: it does not end with its checksum. Use another copy")
     }
+    try await each(pending.take())
     return topic
   }
 }

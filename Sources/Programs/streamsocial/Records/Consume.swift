@@ -32,6 +32,8 @@ enum Consume {
     "job-timeout", default: 0, help: "With --exec: stop a command after this time, and release its record; 0 is no limit")
   static let gracePeriod = Option.seconds(
     "grace-period", default: 5, help: "With --share-group: how long the current job may take after SIGTERM or Ctrl-C")
+  static let noDeadLetters = Option.flag(
+    "no-dead-letters", help: "With --share-group: give a new group no dead-letter topic, so that it drops failed jobs")
   /// Kafka's own name for `--offset start`.
   static let fromBeginning = Option.flag("from-beginning", help: "").hidden()
 
@@ -44,8 +46,9 @@ enum Consume {
       value_base64. Ctrl-C ends it. For a backup, use `topics save`.
 
       With --share-group, any number of workers share the records, and JSON has their delivery_count. A new group begins
-      with the oldest record, unless you give --offset end or it sets share.auto.offset.reset. Its share.isolation.level
-      decides about transactions. A record that is printed into a pipe is accepted when the reader has read it.
+      with the oldest record, unless you give --offset end or it sets share.auto.offset.reset. Unless `groups config`
+      says otherwise, it reads only committed records, retries with exponential backoff, and copies failed jobs to the
+      topic dlq.GROUP. A record that is printed into a pipe is accepted when the reader has read it.
 
       --exec gives its command the value as standard input, and RECORD_TOPIC, RECORD_PARTITION, RECORD_OFFSET,
       RECORD_KEY (if it is text), RECORD_KEY_BASE64 and RECORD_DELIVERY_COUNT. The record stays locked while it runs.
@@ -59,7 +62,8 @@ enum Consume {
     positionals: [Topics.name],
     options: [
       offset.spec, format.spec, keyDelimiter.spec, values.spec, partitions.spec, number.spec, exitAtEnd.spec,
-      group.spec, shareGroup.spec, exec.spec, jobTimeout.spec, gracePeriod.spec, fromBeginning.spec,
+      group.spec, shareGroup.spec, exec.spec, jobTimeout.spec, gracePeriod.spec, noDeadLetters.spec,
+      fromBeginning.spec,
     ] + SharedOptions.connection,
     examples: [
       Example("streamsocial consume posts", "new records, as they arrive"),
@@ -77,6 +81,9 @@ enum Consume {
     }
     if arguments.has(gracePeriod), !arguments.has(shareGroup) {
       throw UsageError("--grace-period needs --share-group", path: arguments.path)
+    }
+    if arguments[noDeadLetters], !arguments.has(shareGroup) {
+      throw UsageError("--no-dead-letters needs --share-group", path: arguments.path)
     }
     if arguments.has(shareGroup) {
       try await ShareLoop(arguments, printer).run()

@@ -32,6 +32,14 @@ struct InputSource: Sendable {
     }
   }
 
+  /// Whether `chunk` would return at once, now or after so many milliseconds.
+  func isReady(withinMilliseconds wait: Int32) async -> Bool {
+    await WorkerThread.run { [descriptor] () -> Bool in
+      var entry = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)
+      return poll(&entry, 1, wait) > 0
+    }
+  }
+
   /// Adds the file's name to an error in its content.
   func locating(_ error: RecordInputError) -> RecordInputError {
     descriptor == 0 ? error : RecordInputError(reason: "\(name): \(error)")

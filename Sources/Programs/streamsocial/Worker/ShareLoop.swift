@@ -93,7 +93,8 @@ struct ShareLoop: Sendable {
     let errors = ErrorReporter()
     let worker = try await ShareConsumer.join(
       group, topics: [topic], bootstrapServers: try SharedOptions.servers(arguments), from: start,
-      clientID: "streamsocial-consume", timeout: SharedOptions.patience(arguments)
+      deadLetters: !arguments[Consume.noDeadLetters], clientID: "streamsocial-consume",
+      timeout: SharedOptions.patience(arguments)
     ) { errors.report($0) }
     let place =
       switch worker.beginnings[topic] ?? .continued {
@@ -102,7 +103,14 @@ struct ShareLoop: Sendable {
       case .requested: "is new to \(topic), and begins with its oldest record (--offset end would skip existing ones)"
       case .bySetting(let value): "is new to \(topic), and begins as its share.auto.offset.reset says: \(value)"
       }
-    Terminal.printError("Share group \(group) \(place). Waiting for records; Ctrl-C ends it.")
+    let failures =
+      switch worker.failedJobs {
+      case .kept(let name, withCopies: true): " Failed jobs go to \(name)."
+      case .kept(let name, withCopies: false): " The offsets of failed jobs go to \(name), without their content."
+      case .dropped: " It has no dead-letter topic, so it drops failed jobs."
+      case .unknown: ""
+      }
+    Terminal.printError("Share group \(group) \(place).\(failures) Waiting for records; Ctrl-C ends it.")
     return worker
   }
 
@@ -193,7 +201,7 @@ struct ShareLoop: Sendable {
       + (records.count > 1 ? ", and an attempt of \(records.count - 1) more" : "")
     if !first.isRefundable {
       Terminal.printError(
-        "warning: this used \(attempt), because Apache Kafka and StreamSocial 0.5 count every release. "
+        "warning: this used \(attempt), because Apache Kafka counts every release. "
           + "A worker in a restart loop can use up all attempts")
     } else if !isConfirmed {
       Terminal.printError("warning: this may have used \(attempt), because the broker did not confirm the release")

@@ -39,17 +39,32 @@ final class ShareGroupsHandler {
       response.groups = rows
       context.reply(response, rows: rows.reduce(rows.count) { $0 + $1.members.count })
     }
+    let includesSettings = ShareExtension.includeSettings.isSet(in: request.unknownTags)
     context.each(request.groupIds.once { $0 }) { [unowned self] group in
       let place = answers.expect()
+      let settings = includesSettings ? self.workerSettings(of: group, context.access) : []
       self.ask(group, .describe, context) {
         guard case .described(var row) = $0 else { return }
         if request.includeAuthorizedOperations, row.errorCode == 0 {
           row.authorizedOperations = context.authorizedOperations(group: group)
         }
-        answers.take(context.access?.visiblePart(of: row) ?? row, place)
+        row = context.access?.visiblePart(of: row) ?? row
+        row.unknownTags[ShareGroupSetting.tag] = settings
+        answers.take(row, place)
       }
     } then: {
       answers.allAsked()
+    }
+  }
+
+  /// Empty unless the client may join the group.
+  private func workerSettings(of group: String, _ access: Access?) -> [ShareGroupSetting] {
+    guard access?.allows(.read, group: group, quietly: true) ?? true else { return [] }
+    let own = cluster.settings(ofGroup: group)
+    return GroupSettings.givenByWorkers.map { setting in
+      var row = ShareGroupSetting()
+      (row.name, row.value) = (setting.name, own[setting.name])
+      return row
     }
   }
 

@@ -185,7 +185,7 @@ final class SharePositions {
   }
 
   /// Asks the leaders for the epochs of their logs, until all have responded. Mirror topics are missing, and so are
-  /// partitions whose leader runs a release before 0.6. `done` is not called once the result is no longer wanted.
+  /// partitions whose leader does not report its current epoch. `done` is called only while the result is wanted.
   func epochs(
     of partitions: [TopicIDPartition], while isWanted: @escaping () -> Bool, failures: Int = 0,
     _ done: @escaping ([TopicIDPartition: KnownEpochs]) -> Void
