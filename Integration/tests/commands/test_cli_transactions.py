@@ -38,7 +38,7 @@ def producer(cluster, name):
     )
     made.init_transactions(60)
     # A broker lists no id until it has loaded all its partitions of a new __transaction_state.
-    until(lambda: name in ok(PROGRAM, "transactions", "list", "-b", cluster.bootstrap).text, 30, f"{name} is listed")
+    until(lambda: name in run(PROGRAM, "transactions", "list", "-b", cluster.bootstrap).text, 30, f"{name} is listed")
     return made
 
 
@@ -150,7 +150,7 @@ def test_a_transaction_that_its_coordinator_has_lost_is_found_and_aborted(cluste
         return [one for one in found if one["name"] == "LongTransaction" and "hangs" in one["summary"]]
 
     (fired,) = until(alerts, 30, "status reports it")
-    until(lambda: "Hanging" in cli("transactions", "list").text, 30, "it is listed")
+    until(lambda: "Hanging" in cli("transactions", "list", may_fail=True).text, 30, "it is listed")
     assert f"at offset 0 of {topic}-0" in paste(fired["action"]).text
     assert values(cli, topic) == ["behind"]
 

@@ -28,25 +28,29 @@ enum TransactionsCommand {
   ) { arguments in
     let admin = try await SharedOptions.connect(arguments)
     let (timeout, place) = (SharedOptions.patience(arguments), SharedOptions.place(arguments))
+    var isComplete = true
     let known = try await admin.transactions(timeout: timeout) {
+      isComplete = false
       Terminal.printError("broker \($0) did not answer, so its transactions are missing in this list: \($1)")
     }.filter { $0.isOpen || !arguments[onlyOpen] }
     let partitions = try await admin.topics(timeout: timeout).flatMap { topic in
       topic.partitions.map { TopicPartition(topic.name, PartitionID($0.id)) }
     }
     let hanging = try await admin.openTransactions(in: partitions, timeout: timeout) {
+      isComplete = false
       Terminal.printError("hanging transactions may be missing in this list: \($0)")
     }.filter { $0.owner == .nobody }
     if arguments[SharedOptions.output] == "json" {
       Terminal.print(JSON.array(known.map { TransactionText.json($0) } + hanging.map(TransactionText.json)).text())
     } else if known.isEmpty, hanging.isEmpty {
-      Terminal.print(arguments[onlyOpen] ? "No transaction is open." : "There are no transactional ids.")
+      let none = arguments[onlyOpen] ? "No transaction is open." : "There are no transactional ids."
+      if isComplete { Terminal.print(none) }
     } else {
       Terminal.print(TransactionText.table(known, hanging: hanging))
       let commands = Set(hanging.map(\.partition)).sorted().map { place.command(AbortCommand.words(for: $0)) }
       if !commands.isEmpty { Terminal.print("\nTo end those that hang:\n  \(commands.joined(separator: "\n  "))") }
     }
-    return .success
+    return isComplete ? .success : .failure
   }
 
   static let describe: Command = Command(
