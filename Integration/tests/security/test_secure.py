@@ -95,7 +95,7 @@ def test_whoever_cannot_see_a_transaction_does_not_take_it_for_hanging(secure, c
     producer.produce("ledger", b"whole")
     assert producer.flush(30) == 0
     listing = ("transactions", "list", "--open", "--data-dir", secure.directory)
-    until(lambda: "bank-1" in secure.command(*listing, expected=(0, 1)).stdout, 30, "the coordinator has loaded its ids")
+    until(lambda: "bank-1" in secure.command(*listing, expected=(0, 1)).stdout, 30, "the coordinator is ready")
     file = secure.directory / "eve.properties"
     login = f'org.apache.kafka.common.security.scram.ScramLoginModule required username="eve" password="{eve}";'
     admin = (secure.directory / "client.properties").read_text()

@@ -134,7 +134,8 @@ def test_a_dropped_job_is_still_reported_after_a_restore(start_cluster, buckets)
     small = ["offsets.topic.num.partitions=1", "share.coordinator.state.topic.num.partitions=1"]
     properties = backup_properties(next(buckets)) + small
     cluster = with_posts(start_cluster(brokers=1, tolerates_loss=True, properties=properties))
-    cli(cluster, "consume", "posts", "--share-group", "payers", "--no-dead-letters", "--exec", "grep -v pay100", "-n", "7")
+    payers = ["--share-group", "payers", "--no-dead-letters"]
+    cli(cluster, "consume", "posts", *payers, "--exec", "grep -v pay100", "-n", "7")
     assert next_backup(cluster)["exceptions"] == []
     cli(cluster, "restore", "--check")
     cluster.down()

@@ -114,17 +114,19 @@ public enum TimePoint {
     return total
   }
 
-  /// The C library parses it, because the broker links this module, and must not load Foundation.
+  /// The C library knows the calendar. Foundation's parser is no choice, because the broker links this module.
   private static func date(_ text: String) -> Int64? {
-    let bare = text.hasSuffix("Z") ? String(text.dropLast()) : text
-    for format in ["%Y-%m-%d", "%Y-%m-%dT%H:%M", "%Y-%m-%d %H:%M", "%Y-%m-%dT%H:%M:%S", "%Y-%m-%d %H:%M:%S"] {
-      var parts = tm()
-      guard bare.withCString({ strptime($0, format, &parts)?.pointee == 0 }) else { continue }
-      // `timegm` turns February 30 into a day of March.
-      let day = parts.tm_mday
-      let seconds = Int64(timegm(&parts))
-      return parts.tm_mday == day && seconds >= 0 ? seconds * 1000 : nil
+    guard let match = text.wholeMatch(of: /(\d{4})-(\d\d?)-(\d\d?)(?:[T ](\d\d?):(\d\d?)(?::(\d\d?))?)?Z?/) else {
+      return nil
     }
-    return nil
+    func number(_ digits: Substring?) -> Int32 { Int32(digits ?? "0") ?? -1 }
+    func fields(_ time: tm) -> [Int32] { [time.tm_year, time.tm_mon, time.tm_mday, time.tm_hour, time.tm_min, time.tm_sec] }
+    var time = tm()
+    (time.tm_year, time.tm_mon, time.tm_mday) = (number(match.1) - 1900, number(match.2) - 1, number(match.3))
+    (time.tm_hour, time.tm_min, time.tm_sec) = (number(match.4), number(match.5), number(match.6))
+    let given = fields(time)
+    let seconds = Int64(timegm(&time))
+    // `timegm` turns February 30 into a day of March.
+    return fields(time) == given && seconds >= 0 ? seconds * 1000 : nil
   }
 }

@@ -33,15 +33,15 @@ import Testing
     for (form, lines) in inputs {
       for (size, last) in [(1, ending), (3, ""), (1000, ending)] {
         let text = mark + lines.joined(separator: ending) + last
-        #expect(pairs(try records(text.utf8, form, piecesOf: size)) == ["ada|上", "bob|a b"])
+        #expect(try pairs(records(text.utf8, form, piecesOf: size)) == ["ada|上", "bob|a b"])
       }
     }
   }
 
   @Test func otherBytesPassUnchanged() throws {
     let lines: [[UInt8]] = [[0xFF, 0xFE, 0x61, 0], [0, 0xE4, 0x0D], [], [0xEF, 0xBB, 0xBF]]
-    #expect(try records(lines.flatMap { $0 + [0x0A] }, .values, piecesOf: 1).map(\.value) == lines)
-    #expect(pairs(try records("\u{FEFF}a\r\n".utf8, .values, isBinary: true)) == ["null|\u{FEFF}a\r"])
+    #expect(try records(lines.flatMap { $0 + [0x0A] }, .values, piecesOf: 1).compactMap(\.value) == lines)
+    #expect(try pairs(records("\u{FEFF}a\r\n".utf8, .values, isBinary: true)) == ["null|\u{FEFF}a\r"])
   }
 
   @Test func onlyAnUnfinishedLineIsHeldBack() throws {
@@ -53,7 +53,7 @@ import Testing
   }
 
   @Test func aLineWithoutTheDelimiterIsAValue() throws {
-    #expect(pairs(try records("a:1:2\nplain\n\n:x".utf8, keyed)) == ["a|1:2", "null|plain", "null|", "|x"])
+    #expect(try pairs(records("a:1:2\nplain\n\n:x".utf8, keyed)) == ["a|1:2", "null|plain", "null|", "|x"])
   }
 
   @Test(arguments: [
@@ -72,15 +72,15 @@ import Testing
   }
 
   @Test func aTombstoneIsStated() throws {
-    #expect(pairs(try records(#"{"key": "a", "value": null}"#.utf8, json)) == ["a|null"])
-    #expect(pairs(try records(#"{"key": "a"}"#.utf8, .json(JSONLines(allowsMissingValue: true)))) == ["a|null"])
+    #expect(try pairs(records(#"{"key": "a", "value": null}"#.utf8, json)) == ["a|null"])
+    #expect(try pairs(records(#"{"key": "a"}"#.utf8, .json(JSONLines(allowsMissingValue: true)))) == ["a|null"])
   }
 
   @Test func aFieldSpansLinesOnlyInBinaryInput() throws {
     let form = RecordInput.Form.format(try RecordFormat(parsing: "%k %v\\n"))
     let error = #expect(throws: RecordInputError.self) { try records("a 1\nada\nbob 2\n".utf8, form) }
     #expect(error?.reason.contains("record 2") == true)
-    #expect(pairs(try records("ada\nbob 2\n".utf8, form, isBinary: true)) == ["ada\nbob|2"])
+    #expect(try pairs(records("ada\nbob 2\n".utf8, form, isBinary: true)) == ["ada\nbob|2"])
   }
 
   @Test func onlySomeFormatsAreLinesOfText() throws {
