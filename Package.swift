@@ -258,6 +258,7 @@ let platform: [Target] = part(
   "Sources/Platform",
   [
     library("Social", ["Primitives", "JSON"]),
+    library("TopicRules", ["KafkaClient", "Settings", "Wire"]),
     library("Visibility", ["Social", "Primitives"]),
     library("SQLiteResults", ["Sinks", "Database", "PosixFiles", "Social", "Language", "Primitives", "Libc", "JSON"]),
     library("PostgresResults", ["Sinks", "Database", "Postgres", "Social", "Language", "Primitives", "Libc"]),
@@ -295,7 +296,7 @@ let platform: [Target] = part(
       "Consumers",
       [
         "Erasure", "BrokerLogs", "SQLiteResults", "PostgresResults", "Results", "Sinks", "Database", "Postgres",
-        "Social", "KafkaClient", "Records", "CommandLineTool", "Primitives",
+        "Social", "KafkaClient", "Records", "CommandLineTool", "Primitives", "TopicRules",
       ]),
     library(
       "Gateway",
@@ -318,14 +319,14 @@ let operations: [Target] = part(
       "Monitor",
       [
         "Primitives", "JSON", "Wire", "Records", "KafkaClient", "CommandLineTool", "BrokerMetrics", "Signatures",
-        "WebClient", "Redundancy", "ClusterConnection",
+        "WebClient", "Redundancy", "ClusterConnection", "TopicRules",
       ],
       settings: testable),
     library(
       "Dashboard",
       [
         "HTTPServer", "EventLoop", "Monitor", "KafkaClient", "BrokerMetrics", "Wire", "Records", "Primitives",
-        "CDashboardWeb",
+        "CDashboardWeb", "TopicRules",
       ],
       exclude: ["Web"]),
     .target(name: "CDashboardWeb"),
@@ -416,6 +417,7 @@ let programs: [Target] = part(
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
         "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",
         "Importer", "Settings", "Postgres", "Database", "Mirroring", "Takeover", "Redundancy", "Secrets",
+        "TopicRules",
       ], swiftSettings: strict),
     .executableTarget(name: "streamsocial-broker", dependencies: ["BrokerProcess"], swiftSettings: strict),
     .executableTarget(

@@ -139,7 +139,7 @@ def takeover(options: argparse.Namespace, report: Report) -> None:
     """West takes over by a switch under load. Then it is lost, and east's platform takes over."""
     with two_regions(options.port) as (east, west):
         for topic in ("user-actions", "content-interactions", "system-events"):
-            east.create_topic(topic)
+            east.create_topic(topic, configs=[("retention.ms", "-1")])
         with slow_link(east, paced(ROUND_TRIP)) as far:
             operate(west, "mirror", "create", "east", "--from", far)
             announce("  the switch will end the producer with a policy violation")

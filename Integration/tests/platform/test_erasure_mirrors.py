@@ -75,7 +75,7 @@ def test_the_old_topics_that_a_standby_keeps_after_a_repartition_are_named(start
         post_and_delete(old)
     follow(west, east)
     old.ok("repartition", "--partitions", 2, "--to-prefix", "v2.", "--once", "-b", east.bootstrap)
-    old.ok("topics", "delete", "user-actions", "-b", east.bootstrap)
+    old.ok("topics", "delete", "user-actions", "--force", "-b", east.bootstrap)
 
     def new_topics(cluster):
         return {word for word in old.command("topics", "list", "-b", cluster.bootstrap).text.split() if "v2." in word}

@@ -120,7 +120,7 @@ def test_the_old_topics_and_schemas_of_a_repartition_are_named(database, start_p
     assert "Give the other platform's --data-dir" in erase(old, "--topic-prefix", "v2.").error
     assert "quincelane" in old.ok("consume", "user-actions", "-e", "-b", old.brokers)
 
-    commands.ok(PROGRAM, "topics", "delete", "user-actions", "-b", old.brokers)
+    commands.ok(PROGRAM, "topics", "delete", "user-actions", "--force", "-b", old.brokers)
     report = json.loads(erase(new, "-o", "json").text)
     assert report["other_platform_topics"] == []
     assert report["other_platform_schemas"] == [f"streamsocial_{sink.replace('-', '_')}_1" for sink in SINKS]

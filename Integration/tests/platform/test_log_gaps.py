@@ -660,7 +660,7 @@ def test_erasure_keeps_the_archive_of_a_topic_that_was_created_again(site, is_tr
     assert "--partial-log" in site.machine.command(*words).error
     assert "the copy lacks events" in site.machine.command(*words, "--partial-log").error
     site.delete_archive()
-    site.machine.ok("topics", "delete", "v2.user-actions", "-b", site.broker.bootstrap)
+    site.machine.ok("topics", "delete", "v2.user-actions", "--force", "-b", site.broker.bootstrap)
     site.erase()
     assert not places(["quincelane"], site.broker.directory)
 
@@ -717,7 +717,7 @@ def test_up_keeps_the_views_of_a_deleted_log_until_the_topic_is_created(start_cl
     machine = Machine(cluster.directory, cluster.ports.gateway, cluster.bootstrap, "")
     machine.gateway.post(post(2, "rain"))
     machine.verify()
-    machine.ok("topics", "delete", "user-actions", "-b", cluster.bootstrap)
+    machine.ok("topics", "delete", "user-actions", "--force", "-b", cluster.bootstrap)
     cluster.down()
     refusal = machine.command("up", "--detach")
     assert refusal.code != 0 and "may be their only copy" in refusal.error
@@ -775,7 +775,7 @@ def test_erasure_and_exports_report_events_that_added_partitions_have_misplaced(
     site.machine.down()
     # A static member that returns within its session gets its old partitions.
     until(lambda: all(group.state.name == "EMPTY" for group in site.groups()), 60, "the sessions have ended")
-    site.machine.ok("topics", "add-partitions", "user-actions", "--num", 1, "-b", site.broker.bootstrap)
+    site.machine.ok("topics", "add-partitions", "user-actions", "--num", 1, "--force", "-b", site.broker.bootstrap)
     shutil.rmtree(site.views)
     site.machine.up()
     stayed = [site.gateway.post(post(user, "sun"))["at"].startswith("user-actions-0") for user in users]

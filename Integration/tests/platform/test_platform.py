@@ -212,7 +212,7 @@ def test_a_consumer_says_why_it_does_not_start(start_cluster, tmp_path):
     code, text = run("search-index", "-b", cluster.bootstrap, "--data-dir", scratch / "file")
     assert code == 1 and "Not a directory" in text
     # With more partitions, users are in other ones.
-    cluster.command("topics", "alter", "user-actions", "--partitions", 4, "-b", cluster.bootstrap)
+    cluster.command("topics", "alter", "user-actions", "--partitions", 4, "--force", "-b", cluster.bootstrap)
     until(lambda: len(cluster.partitions("user-actions")) == 4, 30, "the topic has more partitions")
     code, text = run("search-index", "-b", cluster.bootstrap, "--data-dir", scratch)
     assert code == 1 and "user-actions had 3 partitions" in text and "has 4 now" in text

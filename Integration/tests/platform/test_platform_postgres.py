@@ -386,7 +386,7 @@ def test_a_running_platform_moves_to_a_thousand_partitions(site):
 
 def test_repartition_mends_a_topic_that_got_more_partitions(cluster, tmp_path):
     for name in ("user-actions", "content-interactions", "system-events"):
-        cluster.create_topic(f"grown.{name}", partitions=2)
+        cluster.create_topic(f"grown.{name}", partitions=2, configs=[("retention.ms", "-1")])
     common = ["-b", cluster.bootstrap, "--data-dir", tmp_path]
     event = json.dumps({"id": new_id(), "type": "post", "user_id": 7, "text": "from the time of one partition"})
     commands.ok(PROGRAM, "produce", "grown.user-actions", "-p", 0, "--raw", *common, given=event + "\n")
@@ -402,7 +402,7 @@ def test_repartition_respects_open_transactions_and_a_lost_start(cluster, tmp_pa
         return [PROGRAM, *map(str, words), "-b", cluster.bootstrap, "--data-dir", tmp_path, "-o", "json"]
 
     for name in ("user-actions", "content-interactions", "system-events"):
-        cluster.create_topic(f"a.{name}", partitions=1)
+        cluster.create_topic(f"a.{name}", partitions=1, configs=[("retention.ms", "-1")])
     producer = confluent_kafka.Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": "app"})
     producer.init_transactions(60)
 
@@ -417,7 +417,7 @@ def test_repartition_respects_open_transactions_and_a_lost_start(cluster, tmp_pa
         producer.commit_transaction(30)
         assert "open transaction" in first and json.loads(copy.communicate(timeout=60)[0])["copied"] == 1
     for name in ("user-actions", "content-interactions", "system-events"):
-        cluster.create_topic(f"x.{name}", partitions=1)
+        cluster.create_topic(f"x.{name}", partitions=1, configs=[("retention.ms", "-1")])
     assert "b.user-actions has copies of a.user-actions" in commands.run(*repartition("x.", "b.")).error
     begin("b.user-actions")
     assert "open transaction in b.user-actions-0" in commands.run(*repartition("a.", "b.")).error
@@ -428,7 +428,7 @@ def test_repartition_respects_open_transactions_and_a_lost_start(cluster, tmp_pa
         future.result(30)
     assert "--partial-log" in commands.run(*repartition("a.", "c.")).error
     topics = [PROGRAM, "topics"]
-    commands.ok(*topics, "alter", "a.user-actions", "--config", "retention.ms=123456789", "-b", cluster.bootstrap)
+    commands.ok(*topics, "alter", "a.user-actions", "--config", "segment.ms=123456789", "-b", cluster.bootstrap)
     commands.ok(*repartition("a.", "c.", "--partial-log"))
     assert "123456789" in commands.ok(*topics, "describe", "c.user-actions", "-b", cluster.bootstrap).text
 

@@ -102,7 +102,7 @@ def copy_without_checkpoint(old):
     old.down()
     copies = [record for record in records_of(old, "v2.user-actions") if b"probe" not in record.value()]
     assert len(copies) == count > 0
-    commands.ok(PROGRAM, "topics", "delete", "v2.user-actions", "-b", old.brokers)
+    commands.ok(PROGRAM, "topics", "delete", "v2.user-actions", "--force", "-b", old.brokers)
     settings = ["--partitions", 7, "--config", "retention.ms=-1"]
     commands.ok(PROGRAM, "topics", "create", "v2.user-actions", *settings, "-b", old.brokers)
     for copy in copies:
@@ -173,7 +173,7 @@ def test_a_recreated_source_is_refused(start_platform, posts):
         post(old, 7, "quincelane")
     assert copied(old) == 5
     old.down()
-    commands.ok(PROGRAM, "topics", "delete", "user-actions", "-b", old.brokers)
+    commands.ok(PROGRAM, "topics", "delete", "user-actions", "--force", "-b", old.brokers)
     again = start_platform("again")
     for _ in range(posts):
         post(again, 7, "olivetag")
@@ -206,7 +206,7 @@ def test_a_source_that_is_recreated_during_the_copy_is_refused(cluster):
         try:
             assert "are copied" in copy.stderr.readline()
             copy.send_signal(signal.SIGSTOP)
-            commands.ok(PROGRAM, "topics", "delete", "a.user-actions", "-b", cluster.bootstrap)
+            commands.ok(PROGRAM, "topics", "delete", "a.user-actions", "--force", "-b", cluster.bootstrap)
             cluster.create_topic("a.user-actions", partitions=1)
             for _ in range(5):
                 produce_post(cluster, "a.user-actions")
@@ -247,20 +247,20 @@ def test_a_source_that_is_truncated_during_the_copy_is_refused(start_cluster, tm
 
 def test_expired_copies_are_not_repeated(cluster):
     create_topics(cluster, "g.")
-    produce_post(cluster, "g.user-actions", timestamp=int((time.time() - 7200) * 1000))
-    alter = [PROGRAM, "topics", "alter", "g.user-actions", "-b", cluster.bootstrap]
+    produce_post(cluster, "g.content-interactions", timestamp=int((time.time() - 7200) * 1000))
+    alter = [PROGRAM, "topics", "alter", "g.content-interactions", "-b", cluster.bootstrap]
     commands.ok(*alter, "--config", "retention.ms=3600000")
     # Keeps the source's segment from expiring.
-    produce(cluster.bootstrap, "g.user-actions", json.dumps({"id": new_id(), "type": "probe"}))
+    produce(cluster.bootstrap, "g.content-interactions", json.dumps({"id": new_id(), "type": "probe"}))
     commands.ok(*command(cluster, "g.", "h."), "--once")
     # Removes the copy and its checkpoint, as retention would at its next check.
     admin = confluent_kafka.admin.AdminClient({"bootstrap.servers": cluster.bootstrap})
-    for deletion in admin.delete_records([confluent_kafka.TopicPartition("h.user-actions", 0, 2)]).values():
+    for deletion in admin.delete_records([confluent_kafka.TopicPartition("h.content-interactions", 0, 2)]).values():
         deletion.result(30)
-    produce_post(cluster, "g.user-actions", "olivetag")
+    produce_post(cluster, "g.content-interactions", "olivetag")
 
     commands.ok(*command(cluster, "g.", "h."), "--once")
-    log = commands.ok(PROGRAM, "consume", "h.user-actions", "-e", "-b", cluster.bootstrap).text
+    log = commands.ok(PROGRAM, "consume", "h.content-interactions", "-e", "-b", cluster.bootstrap).text
     assert (log.count("quincelane"), log.count("olivetag")) == (0, 1)
 
 
@@ -310,7 +310,7 @@ def test_copying_back_is_refused(cluster):
     assert "c.user-actions has events of another platform" in commands.run(*back).error
     log = commands.ok(PROGRAM, "consume", "c.user-actions", "-e", "-b", cluster.bootstrap).text
     assert log.count("quincelane") == 1
-    commands.ok(PROGRAM, "topics", "delete", "c.user-actions", "-b", cluster.bootstrap)
+    commands.ok(PROGRAM, "topics", "delete", "c.user-actions", "--force", "-b", cluster.bootstrap)
     assert "d.user-actions has copies of c.user-actions" in commands.run(*back).error
 
 

@@ -11,6 +11,8 @@ public enum ConsumerError: Error, CustomStringConvertible {
   case otherPlatform(Sink, member: String, host: String)
   case topicMissing(String)
   case topicNotMade(String, reason: String)
+  /// A topic that must keep all records may not do so.
+  case topicExpires(String, reason: String)
   case unreachable(BrokerError)
   case kafka(ClientError)
 
@@ -27,6 +29,7 @@ public enum ConsumerError: Error, CustomStringConvertible {
     case .topicMissing(let name):
       "there is no topic \(name). Create it with the number of partitions that you want, or use --create-topics"
     case .topicNotMade(let name, let reason): "the topic \(name) could not be created: \(reason)"
+    case .topicExpires(let name, let reason): "the topic \(name) must keep all records, but \(reason)"
     case .unreachable(let error): "\(error). Does the cluster run? To use another one: -b HOST:PORT"
     case .kafka(let error): "\(error)"
     }

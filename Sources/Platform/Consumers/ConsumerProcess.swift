@@ -73,6 +73,7 @@ public struct ConsumerProcess: Sendable {
     let place = database.map(ResultPlace.database) ?? .files(directory)
     if createsTopics { try await DeletedLog.check(for: place, on: bootstrapServers) }
     let counts = try await PlatformTopics.counts(on: bootstrapServers, creating: createsTopics)
+    try await PlatformTopics.protect(on: bootstrapServers, say: say)
     do throws(SinkError) { try sink.prepare(directory, for: database == nil ? counts : nil) } catch { throw .results(error) }
     let platform = PlatformIdentity(directory: directory)
     let notes = sink == .timeline && instance == 1 ? startUpdatingNotes(say: say) : nil

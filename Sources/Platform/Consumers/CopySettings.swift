@@ -1,4 +1,5 @@
 import KafkaClient
+import TopicRules
 
 /// The settings that decide whether a topic keeps the records of a `TopicCopy`.
 struct CopySettings {
@@ -23,11 +24,12 @@ struct CopySettings {
   /// The time before which records have expired. Nil if they are kept forever.
   func expiryTime(now: Int64) -> Int64? { limit("retention.ms").map { now - $0 } }
 
-  /// Throws if this topic would delete copies that the source keeps, or replace their timestamps.
+  /// Throws if this topic would delete copies that it must keep, or replace their timestamps.
   func checkFitness(for source: CopySettings) throws(BrokerError) {
     var needed: [String] = []
-    for name in ["retention.ms", "retention.bytes"] where limit(name) ?? .max < source.limit(name) ?? .max {
-      needed.append("\(name)=\(source.limit(name) ?? -1)")
+    for name in ["retention.ms", "retention.bytes"] {
+      let least: Int64? = PermanentTopic.hasName(topic) ? nil : source.limit(name)
+      if limit(name) ?? .max < least ?? .max { needed.append("\(name)=\(least ?? -1)") }
     }
     for (name, right) in [("cleanup.policy", "delete"), ("message.timestamp.type", "CreateTime")]
     where value(name) != right {

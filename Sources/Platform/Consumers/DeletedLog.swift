@@ -29,6 +29,6 @@ package enum DeletedLog {
       topic,
       reason: "the views in \(views) have events of an earlier \(topic), and may be their only copy. If this is the "
         + "right cluster, restore the topic. To empty the views instead, run `streamsocial topics create \(topic) "
-        + "--partitions \(read.partitions) -c retention.ms=-1 -c cleanup.policy=delete -b \(servers)`")
+        + "--partitions \(read.partitions) -b \(servers)`")
   }
 }

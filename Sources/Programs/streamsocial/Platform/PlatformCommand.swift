@@ -122,7 +122,7 @@ enum PlatformCommand {
     let platform = try LocalPlatform(options) { url in await WorkerThread.run { hasStarted(url) } }
     let acceptsPartialLog: Bool = arguments[ResultOptions.partialLog]
     platform.beforeLaunch {
-      try await refuseDeletedLog(arguments, on: options.bootstrapServers)
+      try await checkLog(arguments, on: options.bootstrapServers)
       let gaps: AcceptedGaps? = acceptsPartialLog ? try await PlatformTopics.presentGaps(on: options.bootstrapServers) : nil
       try PartialLog.setForStart(gaps, in: options.directory.path)
     }
@@ -130,7 +130,10 @@ enum PlatformCommand {
   }
 
   /// The processes check it too, but only their logs would show the reason. They also report all other errors.
-  private static func refuseDeletedLog(_ arguments: Arguments, on servers: String) async throws {
+  private static func checkLog(_ arguments: Arguments, on servers: String) async throws {
+    do throws(ConsumerError) { try await PlatformTopics.protect(on: servers, say: Up.say) } catch {
+      if case .topicExpires = error { throw error }
+    }
     guard let views = try? SharedOptions.results(arguments) else { return }
     do throws(ConsumerError) { try await DeletedLog.check(for: views, on: servers) } catch {
       if case .topicNotMade = error { throw error }

@@ -1,10 +1,8 @@
 import ClusterHost
 import CommandLineTool
-import Consumers
 import JSON
 import KafkaClient
 import Primitives
-import Social
 
 /// `streamsocial topics …`: create, list, describe, alter, add-partitions, delete, save, restore.
 enum Topics {
@@ -33,7 +31,7 @@ enum Topics {
     "configs", short: "c", help: "Show all settings, with the source of each value")
   static let ifNotExists = Option.flag("if-not-exists", help: "Do not fail if the topic already exists")
   static let ifExists = Option.flag("if-exists", help: "Do not fail if the topic does not exist")
-  static let force = Option.flag("force", help: "Also delete internal topics, which the cluster needs")
+  static let force = Option.flag("force", help: "Do it although the cluster or the social platform may lose data")
   private static let aliases = ["--topic", "-t"]
   static let name = Positional("NAME", help: "The topic", kind: .topic, aliases: aliases)
   static let names = Positional("NAME", help: "The topics", kind: .topic, repeats: true, aliases: aliases)
@@ -41,7 +39,8 @@ enum Topics {
 
   static let create: Command = Command(
     "create", summary: "Create topics", positionals: [newNames],
-    options: [partitions.spec, replicationFactor.spec, config.spec, ifNotExists.spec] + SharedOptions.connection,
+    options: [partitions.spec, replicationFactor.spec, config.spec, ifNotExists.spec, force.spec]
+      + SharedOptions.connection,
     examples: [
       Example(
         "streamsocial topics create posts --partitions 3 --replication-factor 3", "three partitions, three replicas"),
@@ -49,15 +48,17 @@ enum Topics {
     ]
   ) { arguments in
     let admin = try await SharedOptions.connect(arguments)
-    for name in arguments.positionals { try await refuseCompaction(of: name, admin, arguments) }
-    for name in arguments.positionals {
+    let platforms = try await PlatformTopicGuard(admin, arguments, creating: arguments.positionals)
+    let chosen = arguments[config].compactMap(pair)
+    let all = try arguments.positionals.map { ($0, try platforms.settings(ofNew: $0, chosen: chosen)) }
+    for (name, settings) in all {
       do {
         try await SharedOptions.changing("topic “\(name)” was not created", by: admin, arguments) {
           () throws(BrokerError) in
           try await admin.createTopic(
             name, partitions: arguments.has(partitions) ? Int32(clamping: arguments[partitions]) : -1,
             replicationFactor: arguments.has(replicationFactor) ? Int16(clamping: arguments[replicationFactor]) : -1,
-            settings: arguments[config].compactMap(pair), timeout: SharedOptions.patience(arguments))
+            settings: settings, timeout: SharedOptions.patience(arguments))
         }
         Terminal.print("created \(name)")
       } catch BrokerError.refused(code: .topicAlreadyExists, _) where arguments[ifNotExists] {
@@ -130,7 +131,7 @@ enum Topics {
 
   static let alter: Command = Command(
     "alter", summary: "Change a topic's settings or add partitions", positionals: [name],
-    options: [total.spec, config.spec, unset.spec] + SharedOptions.connection,
+    options: [total.spec, config.spec, unset.spec, force.spec] + SharedOptions.connection,
     examples: [
       Example("streamsocial topics alter posts --config retention.ms=86400000", "keeps records for a day"),
       Example("streamsocial topics alter posts --partitions 6", "six partitions; the number can only grow"),
@@ -146,7 +147,9 @@ enum Topics {
     let admin = try await SharedOptions.connect(arguments)
     let topic = arguments.positionals[0]
     let patience = SharedOptions.patience(arguments)
-    try await refuseCompaction(of: topic, admin, arguments)
+    let platforms = try await PlatformTopicGuard(admin, arguments)
+    try platforms.checkChanges(of: topic, settings)
+    if arguments.has(total) { try platforms.checkGrowth(of: topic) }
     try await changing(topic, "altered", admin, arguments) { () throws(BrokerError) in
       if !settings.isEmpty { try await admin.alterTopic(topic, settings: settings, timeout: patience) }
       if arguments.has(total) {
@@ -159,12 +162,15 @@ enum Topics {
 
   static let addPartitions: Command = Command(
     "add-partitions", summary: "Add partitions to topics; keys then move to other partitions", positionals: [names],
-    options: [added.spec] + SharedOptions.connection,
+    options: [added.spec, force.spec] + SharedOptions.connection,
     examples: [Example("streamsocial topics add-partitions posts --num 3", "adds three partitions")]
   ) { arguments in
     let admin = try await SharedOptions.connect(arguments)
     let patience = SharedOptions.patience(arguments)
-    for topic in try await described(arguments, admin) {
+    let topics = try await described(arguments, admin)
+    let platforms = try await PlatformTopicGuard(admin, arguments)
+    for topic in topics { try platforms.checkGrowth(of: topic.name) }
+    for topic in topics {
       let count = Int32(clamping: topic.partitions.count + arguments[added])
       try await changing(topic.name, "given more partitions", admin, arguments) { () throws(BrokerError) in
         try await admin.growTopic(topic.name, to: count, timeout: patience)
@@ -188,6 +194,8 @@ enum Topics {
         .notPossible,
         "\(own.name) is an internal topic: without it, all \(loss). To delete it anyway, add --force")
     }
+    let platforms = try await PlatformTopicGuard(admin, arguments)
+    for topic in topics { try platforms.checkDeletion(of: topic.name) }
     for topic in topics {
       try await changing(topic.name, "deleted", admin, arguments) { () throws(BrokerError) in
         try await admin.deleteTopic(topic.name, timeout: patience)
@@ -195,21 +203,6 @@ enum Topics {
       Terminal.print("deleted \(topic.name)")
     }
     return .success
-  }
-
-  /// A topic is a platform's if the platform's other topics exist with the same prefix.
-  private static func refuseCompaction(of name: String, _ admin: Admin, _ arguments: Arguments) async throws {
-    guard arguments[config].compactMap(pair).contains(where: { LogLoss.compacts(name: $0.name, value: $0.value) }),
-      case let events = name.hasSuffix("-history") ? name.dropLast("-history".count) : name[...],
-      let own = SocialTopic.allCases.first(where: { events.hasSuffix($0.name) })
-    else { return }
-    let prefix = String(events.dropLast(own.name.count))
-    let existing = try await admin.topics(timeout: SharedOptions.patience(arguments)).map(\.name)
-    guard SocialTopic.allCases.allSatisfy({ $0 == own || existing.contains(prefix + $0.name) }) else { return }
-    throw ClusterError(
-      .notPossible,
-      "\(name) is a topic of the social platform. Compaction would keep only the last event of each user or post, and "
-        + "destroy all others. Nothing was changed. To remove a post or an account, send the event delete or account_deleted")
   }
 
   /// Finds all named topics before the first one is changed. So a typo in one name changes nothing.
