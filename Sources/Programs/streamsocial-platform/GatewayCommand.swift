@@ -8,6 +8,7 @@ import PostgresResults
 import ProcessResources
 import Secrets
 import Sinks
+import Synchronization
 import WebTokens
 
 /// `streamsocial-platform gateway`: the page and the HTTP API, in the foreground.
@@ -60,11 +61,16 @@ enum GatewayCommand {
       viewCheck = try await views.checkBeforeServing { ServiceLog.say("gateway", $0) }
     }
     defer { viewCheck?.cancel() }
+    let isProtected = Atomic(false)
     let server = try GatewayServer(
       options,
       topics: {
         if createsTopics { try await DeletedLog.check(for: results, on: servers) }
         let counts = try await PlatformTopics.counts(on: servers, creating: createsTopics)
+        if !isProtected.load(ordering: .relaxed) {
+          try await PlatformTopics.protect(on: servers) { ServiceLog.say("gateway", $0) }
+          isProtected.store(true, ordering: .relaxed)
+        }
         try await oldConsumers.requireNone()
         return counts
       },

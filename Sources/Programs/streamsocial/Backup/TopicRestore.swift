@@ -5,6 +5,7 @@ import KafkaClient
 import PosixFiles
 import Primitives
 import Social
+import TopicRules
 
 /// `streamsocial topics restore`: creates a topic from a file of `topics save`.
 struct TopicRestore {
@@ -87,7 +88,8 @@ struct TopicRestore {
       }
       try await SharedOptions.connect(arguments).alterTopic(name, settings: lastChanges)
     } catch {
-      let delete = SharedOptions.place(arguments).command("topics delete \(Shell.word(name))")
+      let force = PermanentTopic.hasName(name) ? " --force" : ""
+      let delete = SharedOptions.place(arguments).command("topics delete \(Shell.word(name))\(force)")
       throw ClusterError(
         .notPossible,
         "\(SharedOptions.explain(error, arguments))\n\(name) is incomplete. Delete it before you try again: \(delete)")
@@ -118,6 +120,9 @@ struct TopicRestore {
       own = saved.settings.filter { !Self.isForTiers($0.key) }.merging(chosen) { $1 }
       Terminal.printError(
         "warning: the saved topic was tiered, but this cluster refuses that. All records stay on its disks")
+    }
+    if name.hasSuffix(SocialTopic.userActions.name) {
+      for (setting, value) in PermanentTopic.retention where chosen[setting] == nil { own[setting] = value }
     }
     let offered = try await preview(own, factor, admin)
     // How many replicas must be in sync depends on the size of the new cluster.

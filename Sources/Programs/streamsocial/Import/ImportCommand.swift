@@ -120,6 +120,7 @@ enum ImportCommand {
     let (results, servers) = (try SharedOptions.results(arguments), try SharedOptions.servers(arguments))
     try await DeletedLog.check(for: results, on: servers)
     let counts = try await PlatformTopics.counts(on: servers, creating: true, new: results.newCounts)
+    try await PlatformTopics.protect(on: servers) { Terminal.printError($0) }
     return ImportRun(
       writer: try await TopicWriter(
         SocialTopic.userActions.nameInCluster, servers: servers, clientID: "streamsocial-import", codec: .lz4),
