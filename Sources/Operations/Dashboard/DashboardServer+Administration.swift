@@ -1,6 +1,7 @@
 import HTTPServer
 import KafkaClient
 import Primitives
+import TopicRules
 
 /// Creates and changes topics, and resets a group's offsets. Only with `--allow-actions`.
 extension DashboardServer {
@@ -13,11 +14,14 @@ extension DashboardServer {
         let topic = try APIJSON.decode(NewTopic.self, from: request.body)
         try Self.check(topic.settings)
         try await Self.refusals {
-          try await Self.admin(servers()).createTopic(
+          let admin = try await Self.admin(servers())
+          let chosen: [PermanentTopic.Entry] = (topic.settings ?? [:]).sorted { $0.key < $1.key }
+            .compactMap { name, value in value.map { (name, $0) } }
+          let platform = try await Self.platformTopic(topic.name, admin)
+          try Self.refuseHarm(to: platform, chosen.map { ($0.name, $0.value) }, grows: false)
+          try await admin.createTopic(
             topic.name, partitions: topic.partitions ?? -1, replicationFactor: topic.replicationFactor ?? -1,
-            settings: (topic.settings ?? [:]).sorted { $0.key < $1.key }.compactMap { name, value in
-              value.map { (name, $0) }
-            }, timeout: Self.patience)
+            settings: platform?.settings(adding: chosen) ?? chosen, timeout: Self.patience)
         }
         return HTTPResponse(status: 201)
       }
@@ -29,10 +33,11 @@ extension DashboardServer {
         try Self.check(change.settings)
         try await Self.refusals {
           let admin = try await Self.admin(servers())
-          if let settings = change.settings, !settings.isEmpty {
-            try await admin.alterTopic(
-              name, settings: settings.sorted { $0.key < $1.key }.map { ($0.key, $0.value) }, timeout: Self.patience)
-          }
+          let settings: [PlatformTopic.Change] = (change.settings ?? [:]).sorted { $0.key < $1.key }
+            .map { ($0.key, $0.value) }
+          let platform = try await Self.platformTopic(name, admin)
+          try Self.refuseHarm(to: platform, settings, grows: change.partitions != nil)
+          if !settings.isEmpty { try await admin.alterTopic(name, settings: settings, timeout: Self.patience) }
           if let partitions = change.partitions {
             try await admin.growTopic(name, to: partitions, timeout: Self.patience)
           }
@@ -94,6 +99,17 @@ extension DashboardServer {
 
   private static func check(_ settings: [String: String?]?) throws(APIError) {
     guard (settings?.count ?? 0) <= 100 else { throw APIError(400, "bad_body", "at most 100 settings at a time") }
+  }
+
+  private static func platformTopic(_ name: String, _ admin: Admin) async throws -> PlatformTopic? {
+    PlatformTopic(name, among: try await admin.topics(timeout: patience).map(\.name))
+  }
+
+  private static func refuseHarm(to topic: PlatformTopic?, _ changes: [PlatformTopic.Change], grows: Bool) throws {
+    guard let topic else { return }
+    if let refusal = topic.refusal(of: changes) { throw APIError(409, "refused", refusal) }
+    guard let harm = topic.harm(of: changes) ?? (grows ? topic.harmOfGrowth : nil) else { return }
+    throw APIError(409, "refused", harm, next: "to do it anyway, use `streamsocial topics` with --force")
   }
 
   private static func reset(

@@ -1,5 +1,6 @@
 import KafkaClient
 import Redundancy
+import TopicRules
 import Wire
 
 /// Collects everything that the model needs, once in each round. It asks one broker for metadata. Then it asks all
@@ -34,6 +35,7 @@ actor ClusterCollector {
   private var source: Int32?
   private var minISR: [String: Int] = [:]
   private var syncRules: [String: PowerView.SyncRule] = [:]
+  private var retentionLimits: [String: [String]] = [:]
   private var storageReports: [Int32: StorageReport] = [:]
   private var minISRAskedAt: Int64 = 0
   private var round = 0
@@ -125,6 +127,7 @@ actor ClusterCollector {
     if !confirms || !storageReports.isEmpty { observation.isLossUnknown = false }
     if observation.isLossUnknown { wantsAnother = true }
     observation.syncRules = syncRules
+    observation.retentionLimits = retentionLimits
     let holders = observation.metadata?.replicaHolders
     observation.storage.merge(storageReports.filter { holders?.contains($0.key) != false }) { new, _ in new }
     storageReports = observation.storage
@@ -246,10 +249,11 @@ actor ClusterCollector {
     _ names: [String], from probe: BrokerProbe, deadline: ContinuousClock.Instant, at: Int64
   ) async {
     let isOld = at - minISRAskedAt > Self.settingsAge
-    let wanted = isOld ? names : names.filter { minISR[$0] == nil }
+    let wanted = isOld ? names : names.filter { minISR[$0] == nil || retentionLimits[$0] != nil }
     guard !wanted.isEmpty else { return }
     let unclean = "unclean.leader.election.enable"
-    let request = DescribeConfigsRequest(topics: wanted, keys: ["min.insync.replicas", "flush.messages", unclean])
+    let keys = ["min.insync.replicas", "flush.messages", unclean] + PermanentTopic.retention.map(\.name)
+    let request = DescribeConfigsRequest(topics: wanted, keys: keys)
     let answer = await probe.bounded(by: deadline) { probe in
       try? await probe.send(request, timeout: BrokerProbe.left(until: deadline))
     }
@@ -265,6 +269,10 @@ actor ClusterCollector {
         syncRules[result.resourceName] = .init(
           syncs: flush.value == "1", isOwn: flush.configSource == 1,
           allowsUncleanElection: result.configs.contains { $0.name == unclean && $0.value == "true" })
+      }
+      if PermanentTopic.hasName(result.resourceName) {
+        let limits = result.configs.filter { PermanentTopic.isLimit($0.name, $0.value ?? "-1") }
+        retentionLimits[result.resourceName] = limits.isEmpty ? nil : limits.map { "\($0.name)=\($0.value ?? "")" }
       }
       guard let value = result.configs.first(where: { $0.name == "min.insync.replicas" })?.value else { continue }
       minISR[result.resourceName] = Int(value)

@@ -177,6 +177,8 @@ public struct ClusterObservation: Sendable, Equatable {
   var loginTroubles: [Int32: String] = [:]
   /// By topic.
   var syncRules: [String: PowerView.SyncRule] = [:]
+  /// The settings that remove records, as `NAME=VALUE`, of the topics with the name of a `PermanentTopic`.
+  var retentionLimits: [String: [String]] = [:]
   public var metrics: [BrokerMetrics] = []
   public var logDirectories: [LogDirectories] = []
   public var processes: [Process]?

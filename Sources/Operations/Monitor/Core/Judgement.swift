@@ -64,6 +64,7 @@ struct Judgement {
     found += canary(facts)
     found += disks(facts)
     found += settings(facts)
+    found += retention(facts)
     for group in facts.groups where group.progress == .stalled || group.progress == .stopped {
       let lag = group.lag.map { ", \(count(Int(clamping: $0), "event")) behind" } ?? ""
       found.append(

@@ -31,7 +31,7 @@ public struct Verdict: Codable, Sendable, Equatable {
     /// `stale-metrics`, `disk-space`, `log-directory-offline`, `group-stalled`, `broker-address`,
     /// `controller-down`, `replication-factor`, `long-transaction`, `too-few-replicas`, `lost-replica`, `mirror`,
     /// `bucket`, `power-cut`, `quorum-denied`, `disk-full`, `disk-hung`, `data-loss`, `data-corrupt`,
-    /// `loss-unknown`, and those of `PlatformProblem.Kind`.
+    /// `loss-unknown`, `events-expire`, and those of `PlatformProblem.Kind`.
     public var code: String
     public var severity: Severity
     public var text: String
