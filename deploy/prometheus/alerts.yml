@@ -604,7 +604,7 @@ groups:
             status has the reason, and the command that shows the last of these records.
 
       - alert: ErasureOverdue
-        expr: max(streamsocial_erasure_pending_seconds * streamsocial_erasure_in_use) > 27 * 86400
+        expr: max(streamsocial_erasure_pending_seconds) > 27 * 86400
         labels: {severity: warn}
         annotations:
           summary: 'A deletion is not erased after {{ $value | humanizeDuration }}'

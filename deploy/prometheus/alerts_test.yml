@@ -921,12 +921,12 @@ tests:
         expr: 'count by (group, severity) (ALERTS{alertname="ResultsStale",alertstate="firing"})'
         exp_samples: []
 
-  # A deletion is 28 days old. Erasure is in use from 30 s on, and erases it at 60 s.
+  # A deletion is 28 days old from 30 s on, although no erasure has begun. It is erased at 60 s.
   - name: An erasure is overdue
     interval: 5s
     input_series:
-      - {series: 'streamsocial_erasure_pending_seconds{job="gateway"}', values: '2419200x11 0x10'}
-      - {series: 'streamsocial_erasure_in_use{job="gateway"}', values: '0x5 1x16'}
+      - {series: 'streamsocial_erasure_pending_seconds{job="gateway"}', values: '2246400x5 2419200x5 0x10'}
+      - {series: 'streamsocial_erasure_in_use{job="gateway"}', values: '0x11 1x10'}
     promql_expr_test:
       - eval_time: 25s
         expr: 'count by (severity) (ALERTS{alertname="ErasureOverdue",alertstate="firing"})'

@@ -8,13 +8,11 @@ extension AlertRule {
 
   static func eventsSetAside(_ context: Context) -> [Finding]? { fromProbe(.setAside, context) }
 
-  /// Only where erasure is used. The law usually allows 30 days.
+  /// The law usually allows 30 days.
   static func erasureOverdue(_ context: Context) -> [Finding]? {
     guard let platform = context.model.platform else { return [] }
     guard let erasure = platform.erasure else { return platform.gateways.contains(where: \.answers) ? [] : nil }
-    guard erasure.isInUse, let age = erasure.oldestDeletion.map({ context.model.at - $0 }), age > 27 * 86_400_000 else {
-      return []
-    }
+    guard let age = erasure.oldestDeletion.map({ context.model.at - $0 }), age > 27 * 86_400_000 else { return [] }
     return [
       .bad(
         nil, "a deletion is not erased after \(age / 86_400_000) days",

@@ -38,6 +38,8 @@ public struct PlatformView: Codable, Sendable, Equatable {
     public var trouble: String?
     /// True if events are quarantined in the wrong partitions, where erasure does not see deletions.
     public var hasMisplacedEvents: Bool?
+    /// The names of the copies that keep erased deletions pending. Absent if there are none.
+    public var copies: [String]?
 
     /// For `status`. Nil if there is nothing to say.
     public func text(at now: Int64, isStandby: Bool, command: String) -> String? {
@@ -52,6 +54,9 @@ public struct PlatformView: Codable, Sendable, Equatable {
       }
       let age =
         "Erasure: the oldest deletion that is not erased is \(Phrase.time(Double(max(0, now - oldestDeletion)))) old."
+      if let copies {
+        return "\(age) Copies may still have deleted data (\(copies.joined(separator: ", "))). For details: \(command)"
+      }
       if isStandby { return "\(age) This region stands by. Erase at its source, and then here: \(command)" }
       return isInUse ? age : "\(age) To erase it: \(command)"
     }

@@ -54,6 +54,7 @@ struct GatewayReport: Sendable, Equatable {
         oldestDeletion: json["erasure"]?["oldest_deletion"]?.integer.map { Int64(max(0, $0)) }, isInUse: isInUse)
       if let trouble = json["erasure"]?["trouble"] { erasure?.trouble = Self.text(trouble) }
       erasure?.hasMisplacedEvents = json["erasure"]?["has_misplaced_events"]?.bool
+      erasure?.copies = json["erasure"]?["copies"]?.array?.prefix(20).map { Self.text($0) }
     }
     if let sender = json["webhook"], let behind = sender["behind_ms"]?.integer {
       let reason = sender["trouble"]?.string == nil ? nil : Self.text(sender["trouble"])

@@ -142,6 +142,7 @@ enum Status {
     var members: [(String, JSON)] = [("oldest_deletion", erasure.oldestDeletion.json), ("in_use", erasure.isInUse.json)]
     if let trouble = erasure.trouble { members.append(("trouble", trouble.json)) }
     if erasure.hasMisplacedEvents == true { members.append(("has_misplaced_events", true)) }
+    if let copies = erasure.copies { members.append(("copies", copies.json)) }
     return .object(members)
   }
 

@@ -100,7 +100,7 @@ enum Models {
     },
     Trouble("ErasureOverdue", says: "not erased after 28 days") {
       $0.platform = platform(.ready)
-      $0.platform?.erasure = .init(oldestDeletion: $0.at - 28 * 86_400_000, isInUse: true)
+      $0.platform?.erasure = .init(oldestDeletion: $0.at - 28 * 86_400_000, isInUse: false)
     } unknown: {
       $0.platform = platform(.starting)
     },
