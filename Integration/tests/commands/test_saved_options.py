@@ -135,7 +135,7 @@ def test_platform_options_survive_another_working_directory_and_a_start_without_
             brokers=1,
             platform=True,
             properties=[FEW_PARTITIONS],
-            options=["--erase", "--token-key", "key"],
+            options=["--no-erase", "--token-key", "key"],
             environment={"STREAMSOCIAL_TOPIC_PREFIX": "v2."},
         )
     del cluster.environment["STREAMSOCIAL_TOPIC_PREFIX"]
@@ -144,7 +144,7 @@ def test_platform_options_survive_another_working_directory_and_a_start_without_
     cluster.environment["STREAMSOCIAL_TOPIC_PREFIX"] = "v2."
     assert f"--token-key {tmp_path.resolve()}/key" in restart(cluster, "--gateway-port", cluster.ports.gateway)
     GatewayClient(cluster.ports.gateway).post(post(7, "without a token"), status=401)
-    assert "eraser" in [process["name"] for process in cluster.status()["platform"]["processes"]]
+    assert "eraser" not in [process["name"] for process in cluster.status()["platform"]["processes"]]
 
 
 @pytest.mark.parametrize("lost", [".", "__cluster_metadata-0"])
@@ -192,7 +192,7 @@ def test_a_cluster_without_its_bucket_is_degraded_and_erasure_names_the_backup(s
     assert "nothing is backed up" in restart(cluster, *removal)
     gateway.post({"type": "delete", "user_id": 7, "post_id": regretted})
     until(lambda: gateway.ask("GET", f"/v1/posts/{regretted}")[0] == 404, 60, "the results have the deletion")
-    assert "is erased, except in the bucket" in at(cluster, "erase", "--now").stdout
+    assert "is erased, except in the bucket" in at(cluster, "erase", "--now", code=10).stdout
     assert "nothing is backed up or erased there" in at(cluster, "status", code=10).stdout
     assert bucket.holders(b"regretted")
 
@@ -214,11 +214,13 @@ def test_erasure_names_a_former_bucket_until_it_is_forgotten(start_cluster, buck
     restart(cluster, *properties(f"streamsocial.remote.url={new}"))
     gateway.post({"type": "delete", "user_id": 7, "post_id": regretted})
     until(lambda: gateway.ask("GET", f"/v1/posts/{regretted}")[0] == 404, 60, "the results have the deletion")
-    assert f"former bucket URL {old}/. " in at(cluster, "erase", "--now").stdout
+    assert f"former bucket URL {old}/. " in at(cluster, "erase", "--now", code=10).stdout
     assert {key.partition("/")[0] for key in bucket.holders(b"regretted")} == {"old"}
 
     assert "not a former bucket" in at(cluster, "erase", "--forget-bucket", new, code=1).stderr
+    until(lambda: (cluster.status()["erasure"] or {}).get("copies"), 90, "status names the bucket")
     at(cluster, "erase", "--forget-bucket", old)
+    until(lambda: not cluster.status()["erasure"]["oldest_deletion"], 90, "no deletion is pending")
     assert json.loads(at(cluster, "erase", "--now", "-o", "json").stdout)["former_buckets"] == []
 
 

@@ -240,7 +240,7 @@ def test_nothing_is_deleted_while_a_group_or_a_mirror_lacks_records(start_cluste
 
     standby.up()
     with contextlib.ExitStack() as stack:
-        copy.up()
+        copy.up("--no-erase")
         stack.callback(copy.down)
         until(lambda: copy.command("verify").code == 0, 60, "the standby has results")
         copy.verify()
@@ -306,7 +306,7 @@ def test_the_platform_erases_postgres_by_itself(start_cluster):
         tables = database.folder / "data" / "base"
         assert "quincelane" in places(DELETED, tables)
         machine.down()
-        words = ["--erase", "--erase-within", 5 / 86_400, "--gateway-port", machine.gateway.port]
+        words = ["--erase-within", 5 / 86_400, "--gateway-port", machine.gateway.port]
         machine.ok("platform", "--detach", "-b", cluster.bootstrap, *words)
         log = machine.directory / "platform" / "eraser.log"
         until(lambda: "is erased" in log.read_text(), 120, "the eraser has ended an erasure")
@@ -438,5 +438,7 @@ def test_an_erasure_on_postgres_names_former_sqlite_files(start_cluster, tmp_pat
         stack.callback(machine.down)
         machine.up()
         machine.verify()
-        report = erase(machine)
+        ended = machine.command("erase", "--now", "--timeout", 60, "-b", machine.brokers, "-o", "json")
+        report = json.loads(ended.text)
+        assert ended.code == 10
         assert (report["former_results"], report["other_platform_groups"]) == ([str(former)], [])

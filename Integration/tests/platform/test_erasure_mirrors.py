@@ -89,7 +89,7 @@ def test_the_old_topics_that_a_standby_keeps_after_a_repartition_are_named(start
 
         def report():
             answer = erase(copy, "-o", "json")
-            return answer.code == 0 and json.loads(answer.text)["erased_until"] and json.loads(answer.text)
+            return answer.code == 10 and json.loads(answer.text)["erased_until"] and json.loads(answer.text)
 
         assert until(report, 60, "the standby knows of the erasure")["other_platform_topics"] == ["user-actions"]
     assert places(["quincelane"], west.directory)

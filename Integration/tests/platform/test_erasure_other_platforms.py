@@ -141,6 +141,7 @@ def test_a_forgotten_prefix_is_refused_and_status_suggests_it(start_platform):
         return prefixed.command("status", "-b", prefixed.brokers).text.partition(words)[2].partition("\n")[0]
 
     words = shlex.split(until(lambda: status_after("To erase it: "), 90, "status shows the deletion"))[1:]
+    # The other platform is no copy of this one.
     commands.ok(PROGRAM, *words)
     assert places(["quincelane"], prefixed.directory) == {}
     scope = until(lambda: status_after("every deletion in the log is erased"), 90, "status shows the erasure")

@@ -131,7 +131,9 @@ class Site:
         self.apply({"type": "delete", "user_id": 3, "post_id": self.apply(post(3, "quincelane"))["post_id"]})
 
     def erase(self, *words):
-        return self.machine.ok("erase", "--now", "--timeout", 60, "-b", self.broker.bootstrap, *words)
+        ended = self.machine.command("erase", "--now", "--timeout", 60, "-b", self.broker.bootstrap, *words)
+        assert ended.code == (10 if "Deletions stay pending" in ended.error else 0), ended.error
+        return ended.text
 
     def erasure_refusal(self):
         answer = self.machine.command("erase", "--now", "--timeout", 60, "-b", self.broker.bootstrap)
@@ -463,7 +465,8 @@ def test_erasure_reports_the_gaps_that_repartition_has_copied_across(site, lose)
         copy.verify()
         for _ in range(2):
             assert [is_export_complete(copy, user) for user in range(1, 7)] == [not lose] * 6
-            report = json.loads(copy.ok("erase", "--now", "--timeout", 60, "-b", site.broker.bootstrap, "-o", "json"))
+            ended = copy.command("erase", "--now", "--timeout", 60, "-b", site.broker.bootstrap, "-o", "json")
+            report = json.loads(ended.text)
             assert report["partitions_with_gaps"] == (["user-actions-0"] if lose else [])
     finally:
         copy.down()
@@ -742,7 +745,7 @@ def test_a_log_is_not_whole_if_acls_hide_the_archive_of_an_erased_platform(start
         site.delete_a_post()
         assert is_export_complete(site.machine, 3)
         copied = site.machine.command(*repartition, "v2.")
-        assert copied.code == 0 and "the copy lacks events" not in copied.error and "not checked" not in copied.error
+        assert copied.code == 0 and "the copy lacks events" not in copied.error
         site.machine.ok("acls", "remove", *denial, "-b", cluster.bootstrap)
         site.erase()
         site.machine.down()
@@ -757,12 +760,8 @@ def test_a_log_is_not_whole_if_acls_hide_the_archive_of_an_erased_platform(start
         assert not is_export_complete(site.machine, 3)
         for words in (["rebuild", "timeline", "-b", cluster.bootstrap], [*repartition, "v3."]):
             answer = site.machine.command(*words)
-            if evidence == "journal":
-                assert answer.code != 0 and "deny Read on the archive user-actions-history-0" in answer.error
-                assert "Grant Read" in answer.error
-            else:
-                assert "the archive was not checked" in answer.error
-                assert (answer.code == 0) == (words[0] == "rebuild")
+            assert answer.code != 0 and "deny Read on the archive user-actions-history-0" in answer.error
+            assert "Grant Read" in answer.error
         assert "the copy lacks events" in site.machine.command(*repartition, "v3.", "--partial-log").error
     finally:
         site.machine.down()

@@ -79,7 +79,8 @@ def test_the_guides_on_moderation_and_erasure(start_cluster):
     assert gateway.ask("POST", "/v1/events", '{"type":"post","user_id":7,"text":"Rain over Lisbon"}')[0] == 200
     gateway.post({"type": "follow", "user_id": 8, "target_id": 7})
     assert places(["watches"], cluster.directory)
-    reader.follow("erasure.md")
     log = cluster.directory / "platform" / "eraser.log"
     until(lambda: "the next step is due" in log.read_text(), 60, "the eraser runs")
+    reader.follow("erasure.md")
+    assert "eraser" not in [process["name"] for process in cluster.status()["platform"]["processes"]]
     assert places(["watches"], cluster.directory) == {}

@@ -18,7 +18,7 @@ from support.waiting import until
 
 pytestmark = pytest.mark.long
 
-PROCESSES = ["gateway", "timeline", "notifications", "search-index", "analytics", "recommendations"]
+PROCESSES = ["gateway", "timeline", "notifications", "search-index", "analytics", "recommendations", "eraser"]
 
 
 def processes(cluster):
@@ -79,7 +79,7 @@ def test_down_ends_everything_and_the_next_up_continues(social):
     os.kill(int((social.directory / "supervisor.pid").read_text()), signal.SIGKILL)
     until(lambda: not any(map(runs, before)), 30, "all end with their supervisor")
     social.up()
-    assert len(processes(social)) == 6
+    assert len(processes(social)) == len(PROCESSES)
 
 
 def test_the_platform_alone_on_any_kafka(engine, scratch):
@@ -93,7 +93,7 @@ def test_the_platform_alone_on_any_kafka(engine, scratch):
         assert missing.code == 1 and "no platform is running" in missing.error
         words = ("platform", "--detach", "--data-dir", cluster.directory, "-b", cluster.bootstrap, "--gateway-port")
         assert f"Social platform: http://127.0.0.1:{gateway_port}" in ok(PROGRAM, *words, gateway_port).text
-        assert GatewayClient(gateway_port).health() == 200 and len(processes(cluster)) == 6
+        assert GatewayClient(gateway_port).health() == 200 and len(processes(cluster)) == len(PROCESSES)
         second = run(PROGRAM, *words, free_port())
         assert second.code == 1 and "is in use by process" in second.error
         before = [entry["pid"] for entry in processes(cluster).values()]

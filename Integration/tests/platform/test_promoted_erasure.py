@@ -38,7 +38,7 @@ def test_a_deletion_counts_while_the_log_has_it_whatever_the_journal_says(start_
         journal = json.dumps({"erased_until": int(time.time()) * 1000, "erased_below": {"user-actions-0": end}})
         cluster.create_topic("erasures", 1, 1)
         assert write(cluster, "erasures", [journal.encode()]) == []
-        machine.ok("platform", "--detach", "--erase", "-b", machine.brokers, "--gateway-port", machine.gateway.port)
+        machine.up()
         until((machine.directory / "platform" / "erased.json").exists, 60, "the eraser has cleaned the results")
         machine.down()
         machine.up()

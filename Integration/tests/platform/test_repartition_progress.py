@@ -33,7 +33,9 @@ def copied(machine):
 
 def erase(machine):
     machine.verify()
-    machine.ok("erase", "--now", "--timeout", 60, "-b", machine.brokers)
+    ended = machine.command("erase", "--now", "--timeout", 60, "-b", machine.brokers)
+    has_old_topics = bool(machine.environment["STREAMSOCIAL_TOPIC_PREFIX"])
+    assert ended.code == (10 if has_old_topics else 0), ended.error
 
 
 def post(machine, user, text):

@@ -412,19 +412,18 @@ def test_the_platforms_erasure_reaches_the_bucket(buckets, start_cluster, tmp_pa
     machine.verify()
 
 
-def test_erasure_refuses_or_warns_if_the_backup_does_not_get_the_archive(buckets, start_cluster):
+def test_erasure_refuses_if_the_backup_does_not_get_the_archive(buckets, start_cluster):
     bucket = next(buckets)
     cluster = start_cluster(brokers=1, platform=True, properties=bucket.properties() + QUICK)
     machine = Machine(cluster.directory, cluster.ports.gateway, cluster.bootstrap, "")
 
-    def erase():
+    def erase(*words):
         post = machine.gateway.post({"type": "post", "user_id": 1, "text": "quincelane"})["post_id"]
         machine.gateway.post({"type": "delete", "user_id": 1, "post_id": post})
         machine.verify()
-        return machine.command("erase", "--now", "-b", cluster.bootstrap)
+        return machine.command("erase", "--now", "-b", cluster.bootstrap, *words)
 
-    first = erase()
-    assert first.code == 0 and "warning" not in first.error
+    assert erase().code == 0
     cli(cluster, "topics", "alter", "user-actions-history", "-c", "remote.log.copy.disable=true")
     refusal = erase()
     assert refusal.code == 1 and "the backup would lose the old events" in refusal.error
@@ -432,7 +431,10 @@ def test_erasure_refuses_or_warns_if_the_backup_does_not_get_the_archive(buckets
     cluster.down()
     cluster.properties.append("streamsocial.backup.interval.ms=-1")
     cluster.up()
-    assert "the S3 backup is disabled" in erase().error
+    refusal = erase()
+    assert refusal.code == 1 and "the S3 backup is disabled" in refusal.error
+    assert "quincelane" in machine.ok("consume", "user-actions", "-e", "-b", cluster.bootstrap)
+    assert erase("--without-backup").code == 0
     check = run(PROGRAM, "restore", "--check", "--data-dir", cluster.directory)
     assert check.code == 1 and "has not caught up since it was disabled" in check.error
     assert re.search(r"is there, except:\n(.*\n)*  user-actions-\d+: offsets \d+ to \d+ were deleted", check.text)

@@ -162,7 +162,7 @@ def test_an_erasure_names_a_bucket_that_keeps_versions(bucket, start_cluster):
     post = machine.gateway.post({"type": "post", "user_id": 1, "text": "regretted"})["post_id"]
     machine.gateway.post({"type": "delete", "user_id": 1, "post_id": post})
     machine.verify()
-    said = cluster.command("erase", "--now", "--data-dir", cluster.directory).stdout
+    said = cluster.command("erase", "--now", "--data-dir", cluster.directory, expected=(10,)).stdout
     assert f"except in the old versions that the object store keeps at {bucket.url}/" in said
     assert until(lambda: cluster.status().get("bucket"), 60, "the broker reports")["keeps_versions"]
 

@@ -44,7 +44,7 @@ package struct ReportQueries {
   }
 
   /// The folders, on disks and in the bucket, in which the running brokers keep records of these topics outside of
-  /// their logs. Apache Kafka and releases before 0.5 name none.
+  /// their logs. Apache Kafka names none.
   package func placesSetAside(of topics: [String]) throws -> [(broker: Int32, path: String)] {
     var request = DescribeLogDirsRequest.forMirrors
     request.topics = topics.map { name in

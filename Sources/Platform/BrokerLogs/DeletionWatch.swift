@@ -25,11 +25,14 @@ package final class DeletionWatch: Sendable {
     package var trouble: String?
     /// Whether events are quarantined in the wrong partitions. The search does not see deletions among them.
     package var hasMisplacedEvents: Bool = false
+    /// The names of the copies that keep erased deletions pending.
+    package var copies: [String] = []
 
     package var json: JSON {
       var members: [(String, JSON)] = [("oldest_deletion", oldest.json), ("in_use", isInUse.json)]
       if let trouble { members.append(("trouble", trouble.json)) }
       if hasMisplacedEvents { members.append(("has_misplaced_events", true)) }
+      if !copies.isEmpty { members.append(("copies", .array(copies.map(JSON.string)))) }
       return .object(members)
     }
   }
@@ -82,9 +85,8 @@ private struct Search {
   var reader: TopicReader?
   private(set) var journal = Journal()
   /// How far erasure has come in the results. An erasure at the source does not reach those of a standby.
-  private var cleanedBelow: [PartitionName: Int64] = [:]
-  /// The time of that erasure.
-  private var cleanedUntil: Int64 = 0
+  private var cleaning = CleaningNote()
+  private var cleanedBelow: [PartitionName: Int64] { cleaning.completed.erasedBelow }
   /// Results may be restored while the gateway runs.
   private var cleaningIsDue: ContinuousClock.Instant = .now
   private var journalIsDue = ContinuousClock.now
@@ -123,12 +125,12 @@ private struct Search {
     var isCut = false
     if journal == Journal(), let place { isCut = try await topic.offset(of: place, at: .earliest) ?? 0 > 0 }
     if isCut || journal != Journal() || .now >= journalIsDue { try await readJournal(mayExist: isCut) }
-    if cleanedBelow != journal.erasedBelow || !cleanedBelow.isEmpty && .now >= cleaningIsDue {
-      let present = try await WorkerThread.run { [notes] in Journal(try notes.lastCleaning()) }
-      if present.erasedBelow != cleanedBelow { hasBegun = false }
-      cleanedBelow = present.erasedBelow
-      cleanedUntil = present.erasedUntil ?? 0
-      cleaningIsDue = .now + .seconds(30)
+    let noted: [PartitionName: Int64] = cleaning.journal.erasedBelow
+    if noted != journal.erasedBelow || !noted.isEmpty && .now >= cleaningIsDue {
+      let present = try await WorkerThread.run { [notes] in CleaningNote(try notes.lastCleaning()) }
+      if present.completed.erasedBelow != cleanedBelow { hasBegun = false }
+      cleaning = present
+      cleaningIsDue = .now + .seconds(present.copies.isEmpty ? 30 : 5)
     }
     if journal.erasedUntil != nil { try await requireArchive() }
     if let leftover, try await topic.offset(of: leftover.partition, at: .earliest) ?? 0 > leftover.offset {
@@ -169,11 +171,11 @@ private struct Search {
     await saveCheckpointIfDue(isAtEnd: !hasMore)
     if hasMore { return nil }
     if oldest != nil { open = [:] }
-    let since = min(journal.erasedUntil ?? 0, cleanedUntil)
+    let since = min(journal.erasedUntil ?? 0, cleaning.completed.erasedUntil ?? 0)
     let replacement = try await WorkerThread.run { [results] in try results.firstReplacement(since: since) }
     return .init(
-      oldest: [oldest, replacement].compactMap(\.self).min(), isInUse: journal != Journal(),
-      hasMisplacedEvents: try await hasMisplacedEvents())
+      oldest: [oldest, replacement, cleaning.copiesSince].compactMap(\.self).min(), isInUse: journal != Journal(),
+      hasMisplacedEvents: try await hasMisplacedEvents(), copies: cleaning.copies)
   }
 
   /// The search seldom reads the archive, so it would not notice its loss.

@@ -23,9 +23,6 @@ struct CopyProgress {
     var timestamp: Int64
   }
 
-  private static let sourceHeader: String = "streamsocial_source"
-  private static let checkpointHeader: String = "streamsocial_copied"
-
   private let source: String
   private let target: String
   /// How the header of a copy from the new topic begins.
@@ -68,7 +65,7 @@ struct CopyProgress {
         let message: String = "\(target) has copies of \(parts.first ?? ""), not of \(source). Use another --to-prefix"
         throw .refused(code: .topicAlreadyExists, message: message)
       }
-      if name == Self.sourceHeader {
+      if name == RepartitionHeader.source {
         lastCopies[number, default: [:]][partition] = offset
         copiedOffsets[number, default: [:]][offset / 64, default: 0] |= 1 << UInt64(offset & 63)
       } else if let timestamp = parts.last.flatMap({ Int64($0) }) {
@@ -130,7 +127,7 @@ struct CopyProgress {
 
   func headers(forCopyOf record: StoredRecord, in number: Int) -> [Header] {
     let kept: [Header] = record.headers.filter { !Self.isOwn($0) }
-    return kept + [(Self.sourceHeader, Array("\(source)@\(number)@\(record.offset)".utf8))]
+    return kept + [(RepartitionHeader.source, Array("\(source)@\(number)@\(record.offset)".utf8))]
   }
 
   /// Call it when all events up to these are copied. Returns the checkpoint to write, unless it has no news.
@@ -139,7 +136,7 @@ struct CopyProgress {
     guard let timestamp = news.values.map(\.timestamp).max() else { return nil }
     checkpoints.merge(news) { _, new in new }
     let headers: [Header] = news.map { number, event in
-      (Self.checkpointHeader, Array("\(source)@\(number)@\(event.offset)@\(event.timestamp)".utf8))
+      (RepartitionHeader.checkpoint, Array("\(source)@\(number)@\(event.offset)@\(event.timestamp)".utf8))
     }
     return Self.probe(with: headers, in: 0, at: timestamp)
   }
@@ -161,7 +158,9 @@ struct CopyProgress {
     ((try? Event(json: value)) ?? Blank.event(ofStub: value))?.id
   }
 
-  private static func isOwn(_ header: Header) -> Bool { header.name == sourceHeader || header.name == checkpointHeader }
+  private static func isOwn(_ header: Header) -> Bool {
+    header.name == RepartitionHeader.source || header.name == RepartitionHeader.checkpoint
+  }
 
   private func replacedSource(_ number: Int) -> BrokerError {
     let message: String =

@@ -28,7 +28,6 @@ package struct DeferredRebuild {
       if let loss = try await LogLoss.all(in: sink.topics, on: servers).first {
         say("the results are not rebuilt, because some would be lost: \(loss)")
       } else {
-        if let doubt = try await LogLoss.uncheckedArchive(for: sink.topics, on: servers) { say("warning: \(doubt)") }
         _ = try PartitionFile.rebuild(sink, in: directory)
       }
       cancel()

@@ -58,18 +58,7 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
     return losses
   }
 
-  /// A message if the ACLs hide both the archive and the journal. `all` does not count that as a loss, because a
-  /// platform that has never erased may lack these ACLs.
-  package static func uncheckedArchive(for topics: [SocialTopic], on servers: String) async throws -> String? {
-    guard topics.contains(.userActions) else { return nil }
-    let archive: ArchiveState = try await Histories(servers: servers).archiveState(of: PartitionName(.userActions, 0))
-    guard archive == .hidden(hasErased: nil) else { return nil }
-    let prefix: String = TopicPrefix.ofThisProcess
-    return "the archive was not checked for events that the log lacks. "
-      + "Grant Read on \(prefix)user-actions-history and \(prefix)erasures"
-  }
-
-  /// False also if the brokers do not tell, because a platform needs no right to read settings.
+  /// False also if the brokers do not tell.
   package static func isCompacting(_ topic: SocialTopic, on servers: String) async -> Bool {
     let settings = try? await Admin.connect(to: servers).settings(ofTopic: topic.nameInCluster, timeout: .seconds(5))
     return settings?.contains { compacts(name: $0.name, value: $0.value) } ?? false
@@ -95,7 +84,7 @@ package enum LogLoss: Error, Sendable, Equatable, CustomStringConvertible {
     if partition.topic == .userActions, start == 0 {
       let archive: ArchiveState = try await histories.archiveState(of: partition)
       if archive == .orphaned { return .orphanedArchive(partition) }
-      if archive == .hidden(hasErased: true) { return .hiddenArchive(partition) }
+      if case .hidden(let hasErased) = archive, hasErased != false { return .hiddenArchive(partition) }
     }
     guard start < end else { return nil }
     if since == nil, let first = try await headers(from: start, in: partition.partition, &reader).first,

@@ -1,7 +1,7 @@
+import CommandLineTool
 import Erasure
 import Sinks
 import Social
-import Wire
 
 extension Eraser {
   /// What an erasure has done, and which copies it has not reached.
@@ -14,32 +14,12 @@ extension Eraser {
     package var reportsWithEvidence: Int = 0
     /// Only the results and `import.db` were cleaned, because the logs follow their source.
     package var isStandby: Bool = false
-    /// The last reports of the brokers that have a bucket, also in mirrors. Empty unless something is erased.
-    package var buckets: [BucketReport] = []
-    /// The addresses of the clusters that no longer use a bucket which may still have their backup.
-    package var clustersWithDetachedBucket: [String] = []
-    /// The URLs of the buckets that were replaced by another one.
-    package var formerBuckets: [String] = []
-    /// The folders with SQLite results of a platform that now uses PostgreSQL.
-    package var formerResults: [String] = []
-    package var otherPlatforms = OtherPlatforms()
-    /// The partitions of `user-actions` that have lost events, here or in the source of a `repartition`. Deletions among
-    /// those events cannot be carried out.
-    package var partitionsWithGaps: [String] = []
-    /// Those whose events are in other partitions. Deletions among these events cannot be carried out either.
-    package var partitionsWithMisplacedEvents: [String] = []
-
-    /// Nothing shows whether a bucket still has a backup from before it was disabled.
-    package var backupWarning: String? {
-      guard !isStandby, buckets.contains(where: { $0.backupLag < 0 }) else { return nil }
-      return "the S3 backup is disabled, so the bucket lacks the archive. If it has an earlier backup, that has lost "
-        + "the old events. To complete it, enable streamsocial.backup.interval.ms again"
-    }
-
-    /// The addresses of the buckets in which the erased records stay as old versions.
-    package var bucketsWithVersions: [String] {
-      Set(buckets.compactMap(\.store).filter(\.keepsVersions).map(\.address)).sorted()
-    }
+    /// It includes the dismissed ones. Empty before the first erasure.
+    package var known = KnownCopies()
+    /// The names of the copies that keep deletions pending.
+    package var remaining: [String] = []
+    /// The time of the last erasure, if no copy of it remains.
+    var completedUntil: Int64?
 
     /// Nothing in the cluster shows an offline copy, so each erasure states its scope.
     package var scope: String {
@@ -55,43 +35,21 @@ extension Eraser {
         + "\(reportsWithEvidence)\n"
     }
 
-    /// What must follow the words "is erased". Empty if no other copy is known.
+    /// What must follow the words "is erased". Empty if no copy remains.
     package var exception: String {
-      var places: [String] = []
-      if !clustersWithDetachedBucket.isEmpty {
-        places.append(
-          "in the bucket that the cluster at \(clustersWithDetachedBucket.joined(separator: " and ")) no longer uses. "
-            + "If that backup still exists, delete it, or configure the bucket again and repeat the erasure")
+      let copies: [RemainingCopy] = known.all
+      let places: [String] = remaining.map { name in
+        let place = copies.first { $0.name == name }?.place ?? "in the SQLite files on another machine of the platform"
+        return "\(place) (\(name))"
       }
-      if !formerBuckets.isEmpty {
-        places.append(
-          "in any backup that is left at the former bucket URL \(formerBuckets.joined(separator: " and ")). "
-            + "See docs/guides/erasure.md#former-buckets")
-      }
-      if !bucketsWithVersions.isEmpty {
-        places.append(
-          "in the old versions that the object store keeps at \(bucketsWithVersions.joined(separator: " and ")). "
-            + "Delete them there; see docs/reference/stores.md#versions-and-archives")
-      }
-      if !formerResults.isEmpty {
-        places.append(
-          "in the SQLite files of \(formerResults.joined(separator: ", ")). "
-            + "Delete these folders if the platform now uses only PostgreSQL")
-      }
-      if !partitionsWithGaps.isEmpty {
-        places.append(
-          "in the log, if the deletion was among the events that \(partitionsWithGaps.joined(separator: ", ")) lost "
-            + "to retention, compaction, DeleteRecords or a failure. "
-            + "Send such a deletion again, and repeat the erasure")
-      }
-      if !partitionsWithMisplacedEvents.isEmpty {
-        places.append(
-          "in the log and the views, if the deletion was among the quarantined events that belong to "
-            + "\(partitionsWithMisplacedEvents.joined(separator: ", ")). "
-            + "`streamsocial repartition` moves them to the right partitions")
-      }
-      places += otherPlatforms.exceptions
       return places.isEmpty ? "" : ", except " + places.joined(separator: ". It also remains ")
+    }
+
+    /// What to do about the remaining copies. Empty if there are none.
+    package var pendingAdvice: String {
+      guard let first = remaining.first else { return "" }
+      return "Deletions stay pending until each copy is gone. To dismiss one that you have deleted or accept, "
+        + "run erase with its name, such as --dismiss \(Shell.word(first))"
     }
   }
 }

@@ -1,4 +1,3 @@
-import BrokerLogs
 import ClusterConnection
 import ClusterQueries
 import Consumers
@@ -21,119 +20,107 @@ package struct Eraser: Sendable {
   }
 
   /// Does what is due, or everything with `isImmediate`. Blocks.
-  package func run(progress: @escaping (String) -> Void) throws -> Report {
-    let host = LocalEraserHost(options, progress: progress, isStopped: isStopped)
-    do { return try run(on: host) } catch let error as QueryError { throw BrokerError(error) }
+  package func run(progress: @escaping (String) -> Void) throws -> Report { try run(.single, progress: progress) }
+
+  /// Lets deletions count as erased although these copies may have them. Blocks.
+  package func dismiss(_ names: [String]) throws {
+    try WrongTopicPrefix.check(in: options.directory)
+    var note = CleaningNote(try options.results.lastCleaning())
+    if let unknown = names.first(where: { !(note.copies + note.dismissed).contains($0) }) {
+      let known = note.copies.isEmpty ? "none" : note.copies.joined(separator: ", ")
+      throw ErasureRefusal(description: "\(unknown) is not a remaining copy of \(options.results), which has: \(known)")
+    }
+    note.dismiss(names)
+    try options.results.noteCleaning(note.value)
   }
 
-  private func run(on host: LocalEraserHost) throws -> Report {
+  /// Ends the wait for a bucket that the cluster has forgotten, if the views have noted it. Blocks.
+  package func dismiss(formerBucket url: String) throws {
+    let name: String = RemainingCopy.name(.formerBucket, facts: [url])
+    if CleaningNote(try options.results.lastCleaning()).copies.contains(name) { try dismiss([name]) }
+  }
+
+  private enum Round {
+    /// It makes all checks, even if no step is due.
+    case single
+    /// Between steps it reads only the journal, a record of each partition, and the views' note. It has the time of
+    /// the last erasure that this process has seen completed.
+    case continuous(completedUntil: Int64?)
+  }
+
+  private func run(_ round: Round, progress: @escaping (String) -> Void) throws -> Report {
+    let host = LocalEraserHost(options, progress: progress, isStopped: isStopped)
+    do { return try run(round, on: host) } catch let error as QueryError { throw BrokerError(error) }
+  }
+
+  private func run(_ round: Round, on host: LocalEraserHost) throws -> Report {
     // Even with a database, the folder has `import.db`.
     try WrongTopicPrefix.check(in: options.directory)
     let servers = options.servers
     let counts = try WorkerThread.wait { try await PlatformTopics.counts(on: servers, creating: false) }
     let cluster = try host.connect()
-    try checkPlatform(in: cluster, counts)
     let site = try ClusterSite(cluster, on: host, counts: counts, options.forSite)
-    let mirrors: [ErasedCluster] = try site.mirrorClusters()
-    try site.checkDeadLetters()
+    let checks = ErasureChecks(options: options, cluster: cluster, site: site, counts: counts)
     var pass = ErasurePass(site, counts: counts, periods: options.periods)
     var report = Report(
       outcome: .waiting(until: site.now), views: options.results.description, isStandby: site.isStandby)
-    let wereClean = try areResultsClean(for: Journal(in: site))
+    var journal = try Journal(in: site)
+    let wereClean: Bool = try areResultsClean(for: journal)
+    if case .continuous(let completedUntil) = round, wereClean {
+      let due: Int64 = site.isStandby ? .max : try pass.nextStep()
+      if due > site.now {
+        report.outcome = .waiting(until: due)
+        report.completedUntil = completedUntil
+        // Another machine may have had the turn.
+        if journal.erasedUntil != completedUntil { try finish(journal, hasCleaned: false, checks, &report) }
+        return report
+      }
+    }
+    try checks.beforeAnyStep()
     if !site.isStandby {
-      try refuseOrphanedArchives(counts, in: site)
-      try requireBackupOfArchive(in: cluster)
       report.outcome = try advance(&pass, site)
       report.blankedRecords = pass.blanked
     }
-    let journal = try Journal(in: site)
-    if site.isStandby { try requireCopies(for: journal, in: site) }
+    journal = try Journal(in: site)
+    if site.isStandby { try checks.requireCopies(for: journal) }
+    var hasCleaned = false
     if let until = journal.erasedUntil, try options.isImmediate || !areResultsClean(for: journal) {
       // A continuous pass cleans only what it has cut. The results of a promoted standby may have missed earlier ones.
       let hasCleanedAll = report.outcome == .erased(until: until) && (wereClean || options.isImmediate)
       if !hasCleanedAll { try pass.cleanResults() }
-      try options.results.noteCleaning(journal.value)
+      // An erasure may take hours.
+      try site.checkDeadLetters()
+      hasCleaned = true
     }
     if site.isStandby, let until = journal.erasedUntil { report.outcome = .erased(until: until) }
     report.reportsWithEvidence = try SocialReader(options.results).evidenceCount()
-    // Also between erasures, because the file is on one machine only, whose eraser may never have the turn.
-    try ImportErasure.run(
-      ledger: options.directory + "/import.db", gone: SocialReader(options.results).eachDeletedAccount)
-    guard case .erased = report.outcome else { return report }
-    report.buckets = try site.waitForDeletedFiles()
-    let former = try site.formerBuckets()
-    report.clustersWithDetachedBucket = former.filter(\.buckets.isDetached).map(\.servers)
-    report.formerBuckets = Set(former.flatMap(\.buckets.urls)).sorted()
-    if options.results.database != nil {
-      let folders = Sink.allCases.map { SinkDirectory(options.directory, $0) }
-      report.formerResults = try folders.filter { try !$0.generations().isEmpty }.map(\.path)
-    }
-    report.partitionsWithGaps = try partitionsWithGaps(counts, in: site) + journal.sourceGaps.sorted()
-    report.partitionsWithMisplacedEvents = try SocialReader(options.results)
-      .partitionsWithMisplacedEvents(among: counts[.userActions]).map { "\(LogName.events($0))" }
-    report.otherPlatforms = try OtherPlatforms(beside: options, in: cluster, isStandby: site.isStandby)
-    for mirror in mirrors { try report.otherPlatforms.add(mirror: mirror) }
-    // An erasure may take hours.
-    try site.checkDeadLetters()
+    try finish(journal, hasCleaned: hasCleaned, checks, &report)
     return report
   }
 
-  /// The events leave the backup, so their copies must enter it.
-  private func requireBackupOfArchive(in cluster: ErasedCluster) throws {
-    let events: String = SocialTopic.userActions.nameInCluster
-    let archive: String = LogName.history(PartitionName(.userActions, 0)).topic
-    let isAtRisk: Bool = try cluster.ask(about: .topics([archive])) { access in
-      func isExcluded(_ topic: String) throws -> Bool {
-        try access.catalog.settings(of: .topic(topic))["remote.log.copy.disable"]?.lowercased() == "true"
-      }
-      guard access.metadata.topics[archive] != nil, try isExcluded(archive), try !isExcluded(events) else {
-        return false
-      }
-      return access.reports.buckets()?.isEmpty != true
+  /// Cleans this machine's `import.db`, and notes the last erasure in the views, together with the copies that remain.
+  /// Its deletions are pending until then.
+  private func finish(_ journal: Journal, hasCleaned: Bool, _ checks: ErasureChecks, _ report: inout Report) throws {
+    try ImportErasure.run(
+      ledger: options.directory + "/import.db", gone: SocialReader(options.results).eachDeletedAccount)
+    guard journal.erasedUntil != nil else { return }
+    let known = try KnownCopies(after: journal, options, counts: checks.counts, in: checks.cluster, checks.site)
+    let stored = CleaningNote(try options.results.lastCleaning())
+    var note: CleaningNote = stored
+    let found: [String] = known.all.map(\.name) + (note.copies + note.dismissed).filter(known.isOnOtherMachine)
+    note.record(hasCleaned ? journal : stored.journal, copies: found, at: checks.site.now)
+    // Views that were restored meanwhile have no note, and must be cleaned first.
+    if hasCleaned || note != stored && stored.journal.erasedUntil != nil {
+      try options.results.noteCleaning(note.value)
     }
-    guard isAtRisk else { return }
-    throw ErasureRefusal(
-      description: "the backup would lose the old events of \(events), because \(archive) has "
-        + "remote.log.copy.disable=true. Set it to false first")
-  }
-
-  /// Each erasure archives the partitions with a new gap, so their editions know all gaps up to the last cut.
-  private func partitionsWithGaps(_ counts: PartitionCounts, in logs: any Logs) throws -> [String] {
-    let brokers = BrokerLogs(servers: options.servers)
-    let reported: [PartitionName] = try brokers.partitionsWithReportedLoss(among: counts[.userActions])
-    return try PartitionNumbers(counts).names
-      .filter { $0.topic == .userActions }
-      .filter { try reported.contains($0) || Edition.newest(of: $0, in: logs)?.completeSince ?? 0 > 0 }
-      .map { "\(LogName.events($0))" }
-  }
-
-  private func refuseOrphanedArchives(_ counts: PartitionCounts, in logs: any Logs) throws {
-    for name in PartitionNumbers(counts).names where name.topic == .userActions {
-      guard try logs.archiveState(of: name) == .orphaned else { continue }
-      // A new mirror may not have all of the archive yet.
-      if try EventLog(name, in: logs).awaitsHistory { throw ErasureError.historyMissing(name) }
-      throw ErasureRefusal(
-        description: "\(LogName.history(name)) has events that do not match \(LogName.events(name)), and may be their "
-          + "only copy. Was a topic truncated, created again, or restored with new offsets? "
-          + "See docs/guides/refusals.md#the-platform")
-    }
-  }
-
-  /// Throws unless a standby has all that its journal covers. The journal follows even if other topics have stopped.
-  private func requireCopies(for journal: Journal, in logs: any Logs) throws {
-    for (partition, horizon) in journal.erasedBelow.sorted(by: { $0.key < $1.key })
-    where partition.topic == .userActions {
-      guard try logs.offset(of: .events(partition), at: .end) > horizon else {
-        throw ErasureRefusal(
-          description: "this region stands by, and lacks records of \(LogName.events(partition)) that the last erasure "
-            + "has covered. See why: streamsocial mirror status -b \(options.servers)")
-      }
-      if try EventLog(partition, in: logs).awaitsHistory { throw ErasureError.historyMissing(partition) }
-    }
+    report.known = known
+    report.remaining = note.copies
+    report.completedUntil = note.copies.isEmpty ? journal.erasedUntil : nil
   }
 
   private func areResultsClean(for journal: Journal) throws -> Bool {
-    Journal(try options.results.lastCleaning()).erasedBelow == journal.erasedBelow
+    guard journal.erasedUntil != nil else { return true }
+    return Journal(try options.results.lastCleaning()).erasedBelow == journal.erasedBelow
   }
 
   private func advance(_ pass: inout ErasurePass, _ site: ClusterSite) throws -> ErasurePass.Outcome {
@@ -148,39 +135,13 @@ package struct Eraser: Sendable {
     }
   }
 
-  private func checkPlatform(in cluster: ErasedCluster, _ counts: PartitionCounts) throws {
-    for topic in SocialTopic.allCases {
-      let name = topic.nameInCluster
-      let settings = try cluster.settings(of: name)
-      if LogLoss.compacts(name: "cleanup.policy", value: settings["cleanup.policy"] ?? "") {
-        throw ErasureRefusal(description: "\(LogLoss.compacting(topic)). Set cleanup.policy=delete first")
-      }
-      guard topic == .userActions else { continue }
-      guard settings["retention.ms"] == "-1", settings["retention.bytes"] ?? "-1" == "-1" else {
-        throw ErasureRefusal(
-          description: "\(name) loses old events by its retention. Set retention.ms=-1 and retention.bytes=-1 first")
-      }
-    }
-    let reader = SocialReader(options.results)
-    let progress = try Sink.allCases.flatMap { try reader.progress(of: $0) }
-    guard !progress.isEmpty else {
-      throw ErasureRefusal(
-        description: "there are no results in \(options.results). Name the platform with --data-dir or --database, "
-          + "or wait until its consumers have begun")
-    }
-    // Deletions would seem to be in the wrong partitions.
-    for (partition, made) in progress where made.partitions != Int64(counts[partition.topic]) {
-      throw SinkError.partitionsChanged(
-        topic: partition.topic.name, was: made.partitions, now: Int64(counts[partition.topic]))
-    }
-  }
-
   /// Erases until it is stopped. Blocks. After each attempt, `reportError` gets the reason for its failure, or nil.
   package func runContinuously(say: @escaping (String) -> Void, reportError: (String?) -> Void) {
     // Erasers on several machines look at different moments.
     let longest = min(600_000, max(1000, options.periods.beforeDeletion / 2))
     var last = ""
     var failures = 0
+    var completedUntil: Int64?
     func tell(_ text: String) {
       if text != last { say(text) }
       last = text
@@ -188,12 +149,14 @@ package struct Eraser: Sendable {
     while !isStopped() {
       var wait = Int64.random(in: longest / 2...longest)
       do {
-        let report = try run(progress: { _ in })
+        let report = try run(.continuous(completedUntil: completedUntil), progress: { _ in })
+        completedUntil = report.completedUntil
         switch report.outcome {
         case .erased(let until):
           let time: String = EraserOptions.text(time: until)
           tell("everything that was deleted before \(time) is erased\(report.exception). \(report.scope)")
-          if let warning = report.backupWarning { say("warning: \(warning)") }
+        case .waiting where !report.remaining.isEmpty:
+          tell("earlier deletions are erased\(report.exception). \(report.pendingAdvice)")
         case .waiting(let until):
           if !report.isStandby { tell("the next step is due at \(EraserOptions.text(time: until))") }
         }
@@ -204,8 +167,8 @@ package struct Eraser: Sendable {
       } catch {
         let reason = "\(error)\(options.advice(for: error))"
         tell("erasure waits: \(reason)")
-        reportError(reason)
-        // The platform may only be starting.
+        // The platform may only be starting. If a topic stays missing, the gateway reports it.
+        if case ConsumerError.topicMissing = error { reportError(nil) } else { reportError(reason) }
         wait = min(wait, 1000 << min(failures, 10))
         failures += 1
       }

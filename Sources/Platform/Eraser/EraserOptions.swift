@@ -14,6 +14,7 @@ package struct EraserOptions: Sendable {
   let mirrors: [String]
   let mirrorSecurity: ClientSecurity
   let ignoredGroups: [String]
+  let isWithoutBackup: Bool
   package var periods: ErasurePass.Periods
   /// Whether to skip the waiting periods.
   package var isImmediate = false
@@ -29,14 +30,17 @@ package struct EraserOptions: Sendable {
     "mirror-config", "FILE", kind: .path, help: "Client properties for the mirrors (default: those for this cluster)")
   private static let ignoredGroup = Option.repeated(
     "ignore-group", "NAME", help: "Erasure does not wait for this group, which may then lose records")
+  private static let withoutBackup = Option.flag(
+    "without-backup", help: "Erase although the S3 backup is disabled; an earlier backup then loses old events")
 
-  package static let specs = [days.spec, mirror.spec, mirrorConfig.spec, ignoredGroup.spec]
+  package static let specs = [days.spec, mirror.spec, mirrorConfig.spec, ignoredGroup.spec, withoutBackup.spec]
 
   /// The options that were given, for another process. Throws if one is wrong.
   package static func words(_ arguments: Arguments) throws -> [String] {
     _ = try periods(arguments)
     let single = [days, mirrorConfig].filter { arguments.has($0) }.flatMap { ["--\($0.spec.name)", arguments[$0]] }
-    return single
+    let flags: [String] = arguments[withoutBackup] ? ["--\(withoutBackup.spec.name)"] : []
+    return single + flags
       + [mirror, ignoredGroup].flatMap { option in arguments[option].flatMap { ["--\(option.spec.name)", $0] } }
   }
 
@@ -46,6 +50,7 @@ package struct EraserOptions: Sendable {
     directory = dataDirectory + "/platform"
     mirrors = arguments[Self.mirror]
     ignoredGroups = arguments[Self.ignoredGroup]
+    isWithoutBackup = arguments[Self.withoutBackup]
     mirrorSecurity =
       arguments.has(Self.mirrorConfig) ? try ClientSecurity(file: arguments[Self.mirrorConfig]) : .ofThisProcess
     if arguments.has(Self.mirrorConfig) { mirrorSecurity.follow(arguments[Self.mirrorConfig]) }

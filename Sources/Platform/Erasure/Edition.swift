@@ -52,7 +52,7 @@ package struct Edition: Sendable, Equatable {
   package var first: Int64
   /// The time from which on no event is missing. 0 if it has all that were ever written.
   package var completeSince: Int64
-  /// The offset from which on no event is missing. Nil if none is, or if release 0.5 has copied across a gap.
+  /// The offset from which on no event is missing. Nil if none is, or if an older edition has not recorded it.
   package var completeFrom: Int64?
   /// The offset after the last record that is no probe. A reader that has come so far loses nothing.
   package var needed: Int64

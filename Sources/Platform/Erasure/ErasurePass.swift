@@ -69,11 +69,12 @@ package struct ErasurePass {
       guard site.now >= plan.time + periods.beforeCopy || anew else {
         return .waiting(until: plan.time + periods.beforeCopy)
       }
-      let sourceGaps: Set<String> = try writeEditions(&plan, journal)
+      let origin: Origin = try writeEditions(&plan, journal)
       plan.copiedAt = site.now
       try change(&journal) { journal in
         journal.plan = plan
-        journal.sourceGaps.formUnion(sourceGaps)
+        journal.sourceGaps.formUnion(origin.gaps)
+        if origin.isRepartitioned { journal.isRepartitioned = true }
       }
     }
     let due = (plan.copiedAt ?? 0) + periods.beforeDeletion
@@ -99,6 +100,30 @@ package struct ErasurePass {
       }
     }
     return .erased(until: plan.time)
+  }
+
+  /// When the next step is due. The first cut may wait for an interval after the log's first record, as any later one
+  /// waits after its predecessor.
+  package func nextStep() throws -> Int64 {
+    let journal = try Journal(in: site)
+    if let plan = try usablePlan(journal) {
+      return plan.copiedAt?.adding(clamping: periods.beforeDeletion) ?? plan.time.adding(clamping: periods.beforeCopy)
+    }
+    if journal.plan != nil || journal.isOverdue { return site.now }
+    return try (journal.erasedUntil ?? beginningOfLog()).adding(clamping: periods.interval)
+  }
+
+  private func beginningOfLog() throws -> Int64 {
+    var earliest: Int64 = site.now
+    for partition in partitions where partition.topic == .userActions {
+      let log = LogName.events(partition)
+      let start: Int64 = try site.offset(of: log, at: .start)
+      guard try start < site.offset(of: log, at: .stable) else { continue }
+      // Without a plausible time, the log may have any age.
+      guard let first = try site.read(log, from: start).records.first, first.timestamp <= site.now else { return 0 }
+      earliest = min(earliest, first.timestamp)
+    }
+    return earliest
   }
 
   /// Changes the journal. It is read again first, because another eraser may have written meanwhile.
@@ -160,12 +185,19 @@ package struct ErasurePass {
 
   // MARK: - Editions
 
-  /// Records the editions in the plan. Returns the partitions that a `SourceGap` names.
-  private mutating func writeEditions(_ plan: inout Journal.Plan, _ journal: Journal) throws -> Set<String> {
+  /// What the headers of `repartition` say about the log.
+  private struct Origin {
+    var isRepartitioned = false
+    /// The partitions that a `SourceGap` names.
+    var gaps: Set<String> = []
+  }
+
+  /// Records the editions in the plan.
+  private mutating func writeEditions(_ plan: inout Journal.Plan, _ journal: Journal) throws -> Origin {
     let cuts = plan.cuts.sorted { $0.key < $1.key }
     let deletions = try Deletions(counts: counts)
     var withDeletions: Set<PartitionName> = []
-    var sourceGaps: Set<String> = []
+    var origin = Origin()
     for (partition, cut) in cuts { try waitForTransactions(in: partition, below: cut) }
     // A view or a misplaced record is not in the partition of its user. So all deletions must be known first.
     for (partition, cut) in cuts where partition.topic == .userActions {
@@ -176,7 +208,10 @@ package struct ErasurePass {
       let isTruncated: Bool = log.start > max(erased, log.edition?.cut.offset ?? 0)
       try deletions.beginPartition()
       let lastGapEnd: Int64? = try log.each(in: min(log.first, cut.horizon)..<cut.horizon) { record in
-        if !record.headers.isEmpty { sourceGaps.formUnion(SourceGap.partitions(in: record)) }
+        if !record.headers.isEmpty {
+          origin.gaps.formUnion(SourceGap.partitions(in: record))
+          if RepartitionHeader.isOn(record) { origin.isRepartitioned = true }
+        }
         guard try deletions.note(record, of: partition)?.needsErasure == true, record.offset >= erased else { return }
         withDeletions.insert(partition)
       }
@@ -199,7 +234,7 @@ package struct ErasurePass {
       blanked += try EditionWriter.write(partition, upTo: cut, blanking, site)
       plan.archived.insert(partition)
     }
-    return sourceGaps
+    return origin
   }
 
   /// Whether an overtaken eraser has left copies after the newest edition. They may have texts that are erased.

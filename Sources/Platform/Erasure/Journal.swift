@@ -12,7 +12,7 @@ package struct Journal: Sendable, Equatable {
     package var cuts: [PartitionName: Cutoff]
     /// When its editions were complete.
     package var copiedAt: Int64?
-    /// The partitions that had an edition then. Empty if release 0.5 has written them.
+    /// The partitions that had an edition then. Older journals lack them.
     package var archived: Set<PartitionName> = []
   }
 
@@ -25,6 +25,8 @@ package struct Journal: Sendable, Equatable {
   package var isOverdue = false
   /// The partitions that a `SourceGap` in the log names.
   package var sourceGaps: Set<String> = []
+  /// Whether the log has had a record that `repartition` has copied from other topics.
+  package var isRepartitioned = false
 
   package init() {}
 
@@ -35,6 +37,7 @@ package struct Journal: Sendable, Equatable {
     guard let json = try? JSON(parsing: String(decoding: value, as: UTF8.self)) else { return }
     erasedUntil = json.number("erased_until")
     isOverdue = json["overdue"]?.bool == true
+    isRepartitioned = json["repartitioned"]?.bool == true
     sourceGaps = Set(json["source_gaps"]?.array?.compactMap(\.string) ?? [])
     erasedBelow = Self.partitions(json["erased_below"]) { $0.integer.map { Int64(max(0, $0)) } }
     guard let plan = json["plan"], let time = plan.number("time") else { return }
@@ -44,7 +47,9 @@ package struct Journal: Sendable, Equatable {
       archived: Set(archived.compactMap { PartitionName($0) }))
   }
 
-  package var value: [UInt8] {
+  package var value: [UInt8] { Array(JSON.object(members).text().utf8) }
+
+  var members: [(String, JSON)] {
     let plan: JSON? = plan.map { plan in
       let archived: JSON = .array(plan.archived.sorted().map { JSON.string("\($0)") })
       let cuts: JSON = Self.json(plan.cuts)
@@ -55,7 +60,8 @@ package struct Journal: Sendable, Equatable {
       ("plan", plan ?? .null),
     ]
     if !sourceGaps.isEmpty { members.append(("source_gaps", .array(sourceGaps.sorted().map(JSON.string)))) }
-    return Array(JSON.object(members).text().utf8)
+    if isRepartitioned { members.append(("repartitioned", true)) }
+    return members
   }
 
   private static func json(_ values: [PartitionName: some JSONConvertible]) -> JSON {

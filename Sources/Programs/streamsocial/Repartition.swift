@@ -46,9 +46,7 @@ enum Repartition {
     }
     let old = try await oldCounts(on: servers)
     // The copy would have to record a gap, which is permanent.
-    if let doubt = try await ConsumerRepair.requireWholeLog([.userActions], arguments) {
-      throw ClusterError(.notPossible, "\(doubt), and try again")
-    }
+    try await ConsumerRepair.requireWholeLog([.userActions], arguments)
     let wanted = PartitionCounts(
       userActions: Int32(arguments[partitions]), contentInteractions: old[.contentInteractions],
       systemEvents: old[.systemEvents])

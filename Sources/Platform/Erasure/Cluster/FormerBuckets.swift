@@ -18,8 +18,8 @@ package struct FormerBuckets {
     urls = used.filter { !current.contains($0) }
   }
 
-  /// Stops reporting a URL. Throws unless it is that of a former bucket.
-  package static func forget(_ url: String, at cluster: ClusterAccess) throws {
+  /// Stops reporting a URL, and returns it as it was recorded. Throws unless it is that of a former bucket.
+  package static func forget(_ url: String, at cluster: ClusterAccess) throws -> String {
     let url = url.hasSuffix("/") ? url : url + "/"
     let former = try FormerBuckets(of: cluster).urls
     guard former.contains(url) else {
@@ -28,6 +28,7 @@ package struct FormerBuckets {
     }
     let rest = usedURLs(in: try cluster.catalog.settings(of: .cluster)).filter { $0 != url }
     try cluster.orders.alter(.cluster, [(Setting.streamsocialRemoteUsedURLs.name, rest.joined(separator: ","))])
+    return url
   }
 
   private static func usedURLs(in settings: [String: String]) -> [String] {

@@ -104,7 +104,7 @@ enum Up {
     guard !settings.previous.entries.contains(SavedOptions.lost) else { return }
     guard !OptionsFile(of: options).exists, LocalFiles.names(in: "\(options.dataDirectory)/platform") != nil else { return }
     say(
-      "the last start did not save the platform's options. If it had any, such as --erase or --tokens, give them once "
+      "the last start did not save the platform's options. If it had any, such as --tokens, give them once "
         + "more. If it used PostgreSQL, set STREAMSOCIAL_DATABASE, too")
   }
 

@@ -7,7 +7,12 @@ extension UpOptions {
     let tokens = GatewayAccess.tokens
     switch saved.name {
     case PlatformCommand.port.spec.name:
-      return saved.value == "0" && Self.ofPlatform.contains { typed.has(named: $0.name) }
+      return saved.value == "0"
+        && Self.ofPlatform.contains { $0.name != EraseCommand.never.spec.name && typed.has(named: $0.name) }
+    case EraseCommand.continuously.spec.name:
+      return typed[EraseCommand.never]
+    case EraseCommand.never.spec.name:
+      return typed[EraseCommand.continuously]
     case DashboardHost.port.spec.name:
       return saved.value == "0" && typed[DashboardHost.allowActions]
     case tokens.spec.name:

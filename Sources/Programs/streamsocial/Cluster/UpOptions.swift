@@ -7,7 +7,7 @@ import Sinks
 /// The options of one `up`: those that its directory has saved, changed by those on the command line.
 struct UpOptions {
   static let unset = Option.repeated(
-    "unset", "NAME", help: "Remove a saved broker property or option, such as log.retention.ms or erase")
+    "unset", "NAME", help: "Remove a saved broker property or option, such as log.retention.ms or no-erase")
   static let reset = Option.flag(
     "reset-options", help: "Remove all saved broker properties and options that this command does not repeat")
 
@@ -68,7 +68,7 @@ struct UpOptions {
         """
         the saved options are lost: options.json and its copy in \(typed[SharedOptions.dataDirectory]) were deleted or \
         replaced by older files. \(recovered).
-        Run `up` with the options of the platform, the dashboard and the alerts, such as --tokens and --erase, and add \
+        Run `up` with the options of the platform, the dashboard and the alerts, such as --tokens and --no-erase, and add \
         --unset \(SavedOptions.lost.name)
         """)
     }

@@ -26,7 +26,7 @@ enum ConsumerRepair {
     let sink = try sink(arguments)
     let place = try SharedOptions.results(arguments)
     do {
-      if let doubt = try await requireWholeLog(sink.topics, arguments) { Terminal.printError("warning: \(doubt)") }
+      try await requireWholeLog(sink.topics, arguments)
     } catch let unchecked as UncheckedLog {
       guard case .files(let directory) = place, DeferredRebuild(sink, in: directory).order() else { throw unchecked }
       Terminal.print("The log cannot be read now: \(unchecked.reason)")
@@ -62,20 +62,18 @@ enum ConsumerRepair {
   }
 
   /// Throws if results that are made from these topics would lack events, unless the arguments accept that.
-  /// Returns the message of `LogLoss.uncheckedArchive`, if any.
-  static func requireWholeLog(_ topics: [SocialTopic], _ arguments: Arguments) async throws -> String? {
-    if arguments[ResultOptions.partialLog] { return nil }
+  static func requireWholeLog(_ topics: [SocialTopic], _ arguments: Arguments) async throws {
+    if arguments[ResultOptions.partialLog] { return }
     var line = ProgressLine()
     defer { line.clear() }
     let losses: [LogLoss]
     do {
       let servers: String = try await PlatformWatch.servers(arguments)
       losses = try await LogLoss.all(in: topics, on: servers) { line.show("checking \($0)") }
-      if losses.isEmpty { return try await LogLoss.uncheckedArchive(for: topics, on: servers) }
     } catch {
       throw UncheckedLog(reason: "\(error)")
     }
-    let loss: LogLoss = losses[0]
+    guard let loss = losses.first else { return }
     if case .hiddenArchive = loss {
       throw ClusterError(.notPossible, "\(loss). Nothing was changed. Grant Read on that topic, and try again")
     }

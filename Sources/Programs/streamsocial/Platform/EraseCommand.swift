@@ -15,25 +15,31 @@ enum EraseCommand {
     "forget-mirror", "HOST:PORT,…", help: "Only remove the note of a mirror that is gone")
   private static let forgetBucket = Option.text(
     "forget-bucket", "URL", help: "Only stop reporting a former bucket, after you have deleted its backup")
+  private static let dismiss = Option.repeated(
+    "dismiss", "COPY", help: "Only stop waiting for a copy that an erasure has named, and that you accept or deleted")
 
   /// For `up` and `platform`.
   static let continuously = Option.flag(
-    "erase", help: "Erase deleted posts and accounts from the logs and results; this moves the logs' start")
-  static let platformOptions = [continuously.spec] + EraserOptions.specs
+    "erase", help: "Erase deleted posts and accounts from the logs and results (the default)")
+  static let never = Option.flag("no-erase", help: "Keep deleted posts and accounts in the logs and results")
+  static let platformOptions = [continuously.spec, never.spec] + EraserOptions.specs
 
   /// The arguments of the platform's eraser. Nil if there is to be none.
   static func eraserWords(_ arguments: Arguments) throws -> [String]? {
-    let words = try EraserOptions.words(arguments)
-    guard arguments[continuously] || words.isEmpty else {
-      throw UsageError("\(words[0]) needs --erase", path: arguments.path)
+    guard !arguments[continuously] || !arguments[never] else {
+      throw UsageError("give either --erase or --no-erase", path: arguments.path)
     }
-    return arguments[continuously] ? words : nil
+    let words = try EraserOptions.words(arguments)
+    return arguments[never] ? nil : words
+  }
+
+  /// Whether the arguments ask for an eraser, instead of leaving it to the default.
+  static func isRequested(_ arguments: Arguments) throws -> Bool {
+    try eraserWords(arguments).map { arguments[continuously] || !$0.isEmpty } ?? false
   }
 
   /// The same options for a supervisor in the background.
-  static func passedOn(_ arguments: Arguments) throws -> [String] {
-    try eraserWords(arguments).map { ["--erase"] + $0 } ?? []
-  }
+  static func passedOn(_ arguments: Arguments) throws -> [String] { try eraserWords(arguments) ?? ["--no-erase"] }
 
   static let command: Command = Command(
     "erase", summary: "Erase deleted posts and accounts from logs, mirrors and materialized views (GDPR)",
@@ -43,10 +49,11 @@ enum EraseCommand {
       read user-actions from its start must read that topic first. Nothing is deleted while a group or a mirror lacks
       records. You can interrupt the command, and run it again.
 
-      Without --now it does only the steps that are due, so run it every day. `platform --erase` does that for you.
+      Without --now it does only the steps that are due, as `up` and `platform` do continuously. The exit code is 10
+      while a copy that it cannot reach, such as a former bucket, may have the text.
       """,
     options: [now.spec, timeout.spec] + EraserOptions.specs + [
-      forget.spec, forgetBucket.spec, SharedOptions.bootstrapServers.spec, SharedOptions.output.spec,
+      forget.spec, forgetBucket.spec, dismiss.spec, SharedOptions.bootstrapServers.spec, SharedOptions.output.spec,
     ] + SharedOptions.platform,
     examples: [
       Example("streamsocial erase --now", "everything that was deleted so far"),
@@ -55,26 +62,36 @@ enum EraseCommand {
   ) { arguments in
     let results = try SharedOptions.results(arguments)
     let servers = try await PlatformWatch.servers(arguments)
-    if arguments.has(forget), arguments.has(forgetBucket) {
-      throw UsageError("give either --forget-mirror or --forget-bucket", path: arguments.path)
+    if [arguments.has(forget), arguments.has(forgetBucket), arguments.has(dismiss)].count(where: { $0 }) > 1 {
+      throw UsageError("give only one of --forget-mirror, --forget-bucket and --dismiss", path: arguments.path)
     }
     if arguments.has(forget) {
       let mirror = arguments[forget]
       try await RemoteCluster(servers: servers, timeout: .seconds(30)).ask { try KnownMirrors.forget(mirror, at: $0) }
       return confirm(forgotten: mirror, "Erasure no longer waits for a mirror at \(mirror).", arguments)
     }
-    if arguments.has(forgetBucket) {
-      let url = arguments[forgetBucket]
-      try await RemoteCluster(servers: servers, timeout: .seconds(30)).ask { try FormerBuckets.forget(url, at: $0) }
-      return confirm(forgotten: url, "Erasure no longer reports the former bucket \(url)", arguments)
-    }
     var options = try EraserOptions(
       arguments, servers: servers, results: results, dataDirectory: arguments[SharedOptions.dataDirectory])
+    let notes = Eraser(options) { false }
+    if arguments.has(forgetBucket) {
+      let url = arguments[forgetBucket]
+      let cluster = RemoteCluster(servers: servers, timeout: .seconds(30))
+      let recorded: String = try await cluster.ask { try FormerBuckets.forget(url, at: $0) }
+      try await WorkerThread.run { try notes.dismiss(formerBucket: recorded) }
+      return confirm(forgotten: url, "Erasure no longer reports the former bucket \(url)", arguments)
+    }
+    if arguments.has(dismiss) {
+      let names: [String] = arguments[dismiss]
+      try await WorkerThread.run { try notes.dismiss(names) }
+      let list: String = names.joined(separator: ", ")
+      return confirm(forgotten: list, "Erasure no longer waits for \(list).", arguments)
+    }
     (options.isImmediate, options.periods.forDisks) = (arguments[now], Int64(arguments[timeout] * 1000))
     let report = try await run(options)
-    if let warning = report.backupWarning { Terminal.printError("warning: \(warning)") }
-    Terminal.print(arguments[SharedOptions.output] == "json" ? json(report).text() : text(report, arguments))
-    return .success
+    Terminal.print(arguments[SharedOptions.output] == "json" ? json(report).text() : text(report))
+    guard !report.remaining.isEmpty else { return .success }
+    Terminal.printError(report.pendingAdvice)
+    return .unhealthy
   }
 
   private static func confirm(forgotten: String, _ text: String, _ arguments: Arguments) -> ExitCode {
@@ -109,7 +126,7 @@ enum EraseCommand {
     }
   }
 
-  private static func text(_ report: Eraser.Report, _ arguments: Arguments) -> String {
+  private static func text(_ report: Eraser.Report) -> String {
     switch (report.outcome, report.isStandby) {
     case (.erased(let until), false):
       "Records blanked: \(Text.grouped(report.blankedRecords))\n\(report.scope)\n" + report.evidenceLine
@@ -121,7 +138,8 @@ enum EraseCommand {
     case (.waiting, true):
       "This region stands by, and nothing is erased yet. Run this command at the source, and then here."
     case (.waiting(let until), false):
-      "The next step is due at \(EraserOptions.text(time: until)). To skip the waiting periods, add --now."
+      (report.remaining.isEmpty ? "" : "Earlier deletions are erased\(report.exception).\n")
+        + "The next step is due at \(EraserOptions.text(time: until)). To skip the waiting periods, add --now."
     }
   }
 
@@ -131,17 +149,19 @@ enum EraseCommand {
     case .erased(let until): erased = until
     case .waiting(let until): due = report.isStandby ? nil : until
     }
+    let known: KnownCopies = report.known
     return [
+      "remaining_copies": report.remaining.json,
       "erased_until": erased.json, "next_step": due.json, "blanked_records": report.blankedRecords.json,
-      "standby": report.isStandby.json, "buckets_with_old_versions": report.bucketsWithVersions.json,
+      "standby": report.isStandby.json, "buckets_with_old_versions": known.bucketsWithVersions.json,
       "reports_with_evidence": report.reportsWithEvidence.json,
-      "clusters_with_detached_bucket": report.clustersWithDetachedBucket.json,
-      "former_buckets": report.formerBuckets.json, "former_results": report.formerResults.json,
-      "partitions_with_gaps": report.partitionsWithGaps.json,
-      "partitions_with_misplaced_events": report.partitionsWithMisplacedEvents.json,
-      "other_platform_groups": report.otherPlatforms.groups.json,
-      "other_platform_topics": report.otherPlatforms.topics.json,
-      "other_platform_schemas": report.otherPlatforms.schemas.json,
+      "clusters_with_detached_bucket": known.clustersWithDetachedBucket.json,
+      "former_buckets": known.formerBuckets.json, "former_results": known.formerResults.json,
+      "partitions_with_gaps": known.partitionsWithGaps.json,
+      "partitions_with_misplaced_events": known.partitionsWithMisplacedEvents.json,
+      "other_platform_groups": known.otherPlatforms.groups.json,
+      "other_platform_topics": known.otherPlatforms.topics.json,
+      "other_platform_schemas": known.otherPlatforms.schemas.json,
     ]
   }
 }

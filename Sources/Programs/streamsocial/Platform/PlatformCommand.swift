@@ -27,9 +27,9 @@ enum PlatformCommand {
   static let command: Command = Command(
     "platform", summary: "Start the social platform on any Kafka cluster",
     discussion: """
-      Starts a gateway and the consumers, creates missing topics, and restarts processes that die. Ctrl-C stops all of
-      them cleanly. `streamsocial up` does the same together with a cluster. Results are in DIR/platform. With
-      --database they are in PostgreSQL; then run the same command on several machines, which share the work.
+      Starts a gateway, the consumers and the eraser, creates missing topics, and restarts processes that die. Ctrl-C
+      stops all of them cleanly. `streamsocial up` does the same together with a cluster. Results are in DIR/platform.
+      With --database they are in PostgreSQL; then run the same command on several machines, which share the work.
       """,
     options: [
       SharedOptions.bootstrapServers.spec, SharedOptions.dataDirectory.spec, ownPort.spec, Up.detach.spec,
@@ -161,8 +161,8 @@ enum PlatformCommand {
   static func port(beside arguments: Arguments) throws -> Int {
     try GatewayAccess.checkLogin(arguments)
     let port = arguments[port]
-    let erases = try EraseCommand.eraserWords(arguments) != nil
-    if erases, port == 0 { throw UsageError("--erase needs the platform, but --gateway-port is 0", path: arguments.path) }
+    let erases = try EraseCommand.isRequested(arguments)
+    if erases, port == 0 { throw UsageError("erasure needs the platform, but --gateway-port is 0", path: arguments.path) }
     guard port > 0, let obstacle = LocalPlatform.obstacle(gatewayPort: port) else { return port }
     guard !arguments.has(Self.port), !erases, GatewayAccess.words(arguments).isEmpty else { throw obstacle }
     Up.say("no platform: \(obstacle)")
