@@ -131,7 +131,9 @@ class Site:
         self.apply({"type": "delete", "user_id": 3, "post_id": self.apply(post(3, "quincelane"))["post_id"]})
 
     def erase(self, *words):
-        return self.machine.ok("erase", "--now", "--timeout", 60, "-b", self.broker.bootstrap, *words)
+        ended = self.machine.command("erase", "--now", "--timeout", 60, "-b", self.broker.bootstrap, *words)
+        assert ended.code == (10 if "Deletions stay pending" in ended.error else 0), ended.error
+        return ended.text
 
     def erasure_refusal(self):
         answer = self.machine.command("erase", "--now", "--timeout", 60, "-b", self.broker.bootstrap)
@@ -463,7 +465,8 @@ def test_erasure_reports_the_gaps_that_repartition_has_copied_across(site, lose)
         copy.verify()
         for _ in range(2):
             assert [is_export_complete(copy, user) for user in range(1, 7)] == [not lose] * 6
-            report = json.loads(copy.ok("erase", "--now", "--timeout", 60, "-b", site.broker.bootstrap, "-o", "json"))
+            ended = copy.command("erase", "--now", "--timeout", 60, "-b", site.broker.bootstrap, "-o", "json")
+            report = json.loads(ended.text)
             assert report["partitions_with_gaps"] == (["user-actions-0"] if lose else [])
     finally:
         copy.down()
@@ -660,7 +663,7 @@ def test_erasure_keeps_the_archive_of_a_topic_that_was_created_again(site, is_tr
     assert "--partial-log" in site.machine.command(*words).error
     assert "the copy lacks events" in site.machine.command(*words, "--partial-log").error
     site.delete_archive()
-    site.machine.ok("topics", "delete", "v2.user-actions", "-b", site.broker.bootstrap)
+    site.machine.ok("topics", "delete", "v2.user-actions", "--force", "-b", site.broker.bootstrap)
     site.erase()
     assert not places(["quincelane"], site.broker.directory)
 
@@ -717,7 +720,7 @@ def test_up_keeps_the_views_of_a_deleted_log_until_the_topic_is_created(start_cl
     machine = Machine(cluster.directory, cluster.ports.gateway, cluster.bootstrap, "")
     machine.gateway.post(post(2, "rain"))
     machine.verify()
-    machine.ok("topics", "delete", "user-actions", "-b", cluster.bootstrap)
+    machine.ok("topics", "delete", "user-actions", "--force", "-b", cluster.bootstrap)
     cluster.down()
     refusal = machine.command("up", "--detach")
     assert refusal.code != 0 and "may be their only copy" in refusal.error
@@ -742,7 +745,7 @@ def test_a_log_is_not_whole_if_acls_hide_the_archive_of_an_erased_platform(start
         site.delete_a_post()
         assert is_export_complete(site.machine, 3)
         copied = site.machine.command(*repartition, "v2.")
-        assert copied.code == 0 and "the copy lacks events" not in copied.error and "not checked" not in copied.error
+        assert copied.code == 0 and "the copy lacks events" not in copied.error
         site.machine.ok("acls", "remove", *denial, "-b", cluster.bootstrap)
         site.erase()
         site.machine.down()
@@ -757,12 +760,8 @@ def test_a_log_is_not_whole_if_acls_hide_the_archive_of_an_erased_platform(start
         assert not is_export_complete(site.machine, 3)
         for words in (["rebuild", "timeline", "-b", cluster.bootstrap], [*repartition, "v3."]):
             answer = site.machine.command(*words)
-            if evidence == "journal":
-                assert answer.code != 0 and "deny Read on the archive user-actions-history-0" in answer.error
-                assert "Grant Read" in answer.error
-            else:
-                assert "the archive was not checked" in answer.error
-                assert (answer.code == 0) == (words[0] == "rebuild")
+            assert answer.code != 0 and "deny Read on the archive user-actions-history-0" in answer.error
+            assert "Grant Read" in answer.error
         assert "the copy lacks events" in site.machine.command(*repartition, "v3.", "--partial-log").error
     finally:
         site.machine.down()
@@ -775,7 +774,7 @@ def test_erasure_and_exports_report_events_that_added_partitions_have_misplaced(
     site.machine.down()
     # A static member that returns within its session gets its old partitions.
     until(lambda: all(group.state.name == "EMPTY" for group in site.groups()), 60, "the sessions have ended")
-    site.machine.ok("topics", "add-partitions", "user-actions", "--num", 1, "-b", site.broker.bootstrap)
+    site.machine.ok("topics", "add-partitions", "user-actions", "--num", 1, "--force", "-b", site.broker.bootstrap)
     shutil.rmtree(site.views)
     site.machine.up()
     stayed = [site.gateway.post(post(user, "sun"))["at"].startswith("user-actions-0") for user in users]

@@ -7,7 +7,7 @@ import Sinks
 /// The options of one `up`: those that its directory has saved, changed by those on the command line.
 struct UpOptions {
   static let unset = Option.repeated(
-    "unset", "NAME", help: "Remove a saved broker property or option, such as log.retention.ms or erase")
+    "unset", "NAME", help: "Remove a saved broker property or option, such as log.retention.ms or no-erase")
   static let reset = Option.flag(
     "reset-options", help: "Remove all saved broker properties and options that this command does not repeat")
 
