@@ -13,11 +13,16 @@ public final class PostgresConnection {
   /// For the platform's failover check: whether the server has passed it for good, or else when it last did.
   package var isVerifiedPrimary = false
   package var checkedAt: ContinuousClock.Instant?
+  /// The schema, quoted for SQL, in which `run` and `commit` find tables. It is set in each transaction, so that no
+  /// state of a session decides where rows go.
+  package var schema: String?
 
   private let handle: OpaquePointer
   private let server: String
   /// The names of the prepared statements.
   private var names: [String: String] = [:]
+  /// In another connection's session, our statements then fail instead of running that connection's.
+  private let namePrefix = "s\(String(UInt64.random(in: 0 ... .max), radix: 36))_"
 
   private static let oldestVersion: Int32 = 15
   private static let stepMilliseconds = 100
@@ -99,13 +104,11 @@ public final class PostgresConnection {
   @discardableResult
   public func run(_ queries: [PostgresQuery]) throws(DatabaseError) -> [PostgresRows] {
     for query in queries where names[query.sql] == nil {
-      let name = "s\(names.count)"
-      _ = try exchange(isPipeline: false) { PQsendPrepare(handle, name, query.sql, 0, nil) == 1 }
+      let name = "\(namePrefix)\(names.count)"
+      _ = try pipeline { PQsendPrepare(handle, name, query.sql, 0, nil) == 1 }
       names[query.sql] = name
     }
-    return try exchange(isPipeline: true) {
-      PQenterPipelineMode(handle) == 1 && queries.allSatisfy(send) && PQpipelineSync(handle) == 1
-    }
+    return try pipeline { queries.allSatisfy(send) }
   }
 
   /// Runs `body` in a transaction, which is committed unless it throws. `mode` follows `BEGIN`.
@@ -127,13 +130,37 @@ public final class PostgresConnection {
   public func scan(_ sql: String, _ body: (PostgresRows) throws(DatabaseError) -> Void) throws(DatabaseError) {
     try execute("DECLARE scan NO SCROLL CURSOR FOR \(sql)")
     // A prepared FETCH would keep the columns of its first cursor.
-    while let rows = try exchange(
-      isPipeline: false, { PQsendQueryParams(handle, "FETCH 5000 FROM scan", 0, nil, nil, nil, nil, 1) == 1 }
-    ).first, rows.count > 0 {
+    while let rows = try runUnprepared("FETCH 5000 FROM scan"), rows.count > 0 {
       try rows.eachRow(body)
     }
     try execute("CLOSE scan")
   }
+
+  func runUnprepared(_ sql: String) throws(DatabaseError) -> PostgresRows? {
+    try exchange(isPipeline: false) { sendUnprepared(sql) }.first
+  }
+
+  /// False if the server is a connection pooler, which makes up the process id that it announces.
+  func isDirect() throws(DatabaseError) -> Bool {
+    try runUnprepared("SELECT pg_backend_pid()")?.integer(0) == Int64(PQbackendPID(handle))
+  }
+
+  /// Whether the server sends something or hangs up within this time, while no statement runs.
+  func hearsFromServer(withinMilliseconds limit: Int) -> Bool {
+    var socket = pollfd(fd: PQsocket(handle), events: Int16(POLLIN), revents: 0)
+    return (0..<limit / Self.stepMilliseconds).contains { _ in poll(&socket, 1, Int32(Self.stepMilliseconds)) > 0 }
+  }
+
+  /// What `send` sends is one transaction, unless it has a `BEGIN` or `COMMIT`.
+  private func pipeline(_ send: () -> Bool) throws(DatabaseError) -> [PostgresRows] {
+    let preamble: [String] = schema.map { ["SELECT set_config('search_path', '\($0)', true)"] } ?? []
+    let answers = try exchange(isPipeline: true) {
+      PQenterPipelineMode(handle) == 1 && preamble.allSatisfy(sendUnprepared) && send() && PQpipelineSync(handle) == 1
+    }
+    return Array(answers.dropFirst(preamble.count))
+  }
+
+  private func sendUnprepared(_ sql: String) -> Bool { PQsendQueryParams(handle, sql, 0, nil, nil, nil, nil, 1) == 1 }
 
   private func send(_ query: PostgresQuery) -> Bool {
     // One more byte gives an empty parameter an address. Without one, it would be null.

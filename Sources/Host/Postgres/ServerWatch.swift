@@ -10,6 +10,7 @@ struct ServerWatch {
   private var openedAt = ContinuousClock.now
 
   private static let silenceMilliseconds = 1500
+  private static let probeMilliseconds = 2000
 
   init(_ server: PostgresAddress.Server, name: String, hasRivals: Bool) {
     (self.server, self.name, asksForRank) = (server, name, hasRivals)
@@ -21,14 +22,14 @@ struct ServerWatch {
   mutating func ask(seeksPrimary: Bool) -> PostgresPool.Role {
     if connection != nil, seeksPrimary, .now - openedAt > .seconds(1) { _ = try? connect() }
     do throws(DatabaseError) {
-      let open = if let connection { connection } else { try connect() }
+      let current = if let connection { connection } else { try connect() }
       // The old server of an upgrade is often read-only without being a standby.
-      let isPrimary = try open.run("SELECT current_setting('transaction_read_only') = 'off'").integer(0) == 1
+      let isPrimary = try current.run("SELECT current_setting('transaction_read_only') = 'off'").integer(0) == 1
       if isPrimary {
         let timeline = "('x' || left(pg_walfile_name(pg_current_wal_lsn()), 8))::bit(32)::bigint"
-        return .primary(timeline: try rank(timeline, open))
+        return .primary(timeline: try rank(timeline, current))
       }
-      return .standby(replayed: try rank("(pg_last_wal_replay_lsn() - '0/0')::bigint", open))
+      return .standby(replayed: try rank("(pg_last_wal_replay_lsn() - '0/0')::bigint", current))
     } catch {
       connection = nil
       return .away(error)
@@ -37,10 +38,30 @@ struct ServerWatch {
 
   private mutating func connect() throws(DatabaseError) -> PostgresConnection {
     openedAt = .now
-    let opened = try PostgresConnection(server, name: name)
-    opened.timeoutMilliseconds = Self.silenceMilliseconds
+    var opened = try open()
+    if try !opened.isDirect() {
+      try requireSessionPooling(spending: opened)
+      opened = try open()
+    }
     connection = opened
     return opened
+  }
+
+  private func open() throws(DatabaseError) -> PostgresConnection {
+    let opened = try PostgresConnection(server, name: name)
+    opened.timeoutMilliseconds = Self.silenceMilliseconds
+    return opened
+  }
+
+  /// Settings, prepared statements and the checks for stale servers belong to a session, so a connection must keep its
+  /// session between transactions. Only then does it notice when the server ends that session for being idle.
+  private func requireSessionPooling(spending probe: PostgresConnection) throws(DatabaseError) {
+    try probe.execute("SET idle_session_timeout = '20ms'")
+    guard probe.hearsFromServer(withinMilliseconds: Self.probeMilliseconds) else {
+      throw .refused(
+        "\(server) is a connection pooler that shares sessions among its clients. "
+          + "Connect to PostgreSQL directly, or use session pooling (in PgBouncer: pool_mode = session)")
+    }
   }
 
   private mutating func rank(_ expression: String, _ connection: PostgresConnection) throws(DatabaseError) -> Int64 {

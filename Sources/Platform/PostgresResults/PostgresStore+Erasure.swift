@@ -44,7 +44,7 @@ extension PostgresStore {
     _ body: (PostgresGeneration, PostgresConnection) throws(DatabaseError) -> Void
   ) throws(DatabaseError) {
     for generation in try generations(of: sink) {
-      try server.execute("SET search_path = \(generation.schema)")
+      server.schema = generation.schema
       do throws(DatabaseError) { try body(generation, server) } catch {
         // A consumer may have dropped it.
         guard error.isMissingTable else { throw error }
@@ -52,14 +52,15 @@ extension PostgresStore {
     }
   }
 
-  /// Those of the present schema that can have users' data.
+  /// Those of the present schema that can have users' data, with qualified names.
   private static func tables(_ server: PostgresConnection) throws(DatabaseError) -> [(name: String, bytes: Int64)] {
     // On a coordinator of Citus, the tables of workers are empty.
     let hasWorkers = try hasCitus(server)
     let remote = "(SELECT citus_total_relation_size(logicalrelid) FROM pg_dist_partition WHERE logicalrelid = c.oid)"
     return try server.run(
       """
-      SELECT quote_ident(c.relname)::text, coalesce(\(hasWorkers ? remote : "NULL"), pg_total_relation_size(c.oid))
+      SELECT format('%I.%I', n.nspname, c.relname),
+        coalesce(\(hasWorkers ? remote : "NULL"), pg_total_relation_size(c.oid))
       FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
       WHERE n.nspname = current_schema() AND c.relkind = 'r' AND c.relname NOT IN ('turn', 'cursor', 'seen') ORDER BY 1
       """
@@ -76,7 +77,8 @@ extension PostgresStore {
       SELECT format('ALTER %I TYPE %s', a.attname, format_type(a.atttypid, a.atttypmod))
         || CASE WHEN a.attcollation = 0 THEN '' ELSE ' COLLATE ' || a.attcollation::regcollation END
       FROM pg_stats s JOIN pg_attribute a ON a.attrelid = format('%I.%I', s.schemaname, s.tablename)::regclass AND a.attname = s.attname
-      WHERE s.schemaname = current_schema() AND quote_ident(s.tablename) = $1::text AND a.attlen < 0 AND a.attname <> 'user'
+      WHERE s.schemaname = current_schema() AND format('%I.%I', s.schemaname, s.tablename) = $1::text
+        AND a.attlen < 0 AND a.attname <> 'user'
       """, table.parameter
     ).all { $0.text(0) }
     if !changes.isEmpty { try server.execute("ALTER TABLE \(table) \(changes.joined(separator: ", "))") }
@@ -111,7 +113,7 @@ extension PostgresStore {
       // `tag_use` has the tags of posts that have arrived since the log was read.
       let unused = "hour <= \(cleaning.lastHour) AND NOT EXISTS (SELECT 1 FROM tag_use u WHERE u.tag = h.tag)"
       try server.transaction { () throws(DatabaseError) in
-        try server.scan("SELECT hour, tag FROM tag_hour h WHERE \(unused)") { row in
+        try server.scan(PostgresSQL.dialect("SELECT hour, tag FROM tag_hour h WHERE \(unused)", schema: generation.schema)) { row in
           guard !cleaning.isLiving(row.text(1)) else { return }
           let parameters = [row.integer(0).parameter, row.text(1).parameter]
           changes.append(PostgresQuery("DELETE FROM tag_hour WHERE hour = $1::bigint AND tag = $2::text", parameters))

@@ -79,7 +79,8 @@ public final class PostgresWriter: ResultWriter {
       }
     }
     let connection = try store.pool.connect(primary: true, name: sessionName)
-    try connection.execute("SET search_path = \(generation.schema); SET statement_timeout = 0")
+    connection.schema = generation.schema
+    try connection.execute("SET statement_timeout = 0")
     open = connection
     written = 0
     plannedUntil = 0
