@@ -32,5 +32,3 @@ bootstrap:
         shared_buffers: 512MB
         max_wal_size: 4GB
         max_slot_wal_keep_size: 16GB
-        # Otherwise a standby ends queries whose rows the primary has cleaned up.
-        hot_standby_feedback: 'on'

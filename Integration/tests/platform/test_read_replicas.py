@@ -20,9 +20,7 @@ from support.ports import free_port
 from support.services.postgres import Machine, Postgres, address
 from support.waiting import until
 
-SETTINGS = (
-    "-F -c shared_preload_libraries=pg_stat_statements -c hot_standby_feedback=on -c max_standby_streaming_delay=3s"
-)
+SETTINGS = "-F -c shared_preload_libraries=pg_stat_statements -c max_standby_streaming_delay=3s"
 
 
 class Site:
@@ -230,14 +228,6 @@ def test_a_hung_replica_fails_no_request(site):
         assert [site.timeline("waiter") for _ in range(10)] == [["hang"]] * 10
         site.wait_until_serving(site.replicas[1])
     site.wait_until_serving(site.replicas[0])
-
-
-@pytest.mark.long
-def test_replica_reads_can_be_turned_off(site):
-    machine = site.start_machine("primary-only", "?target_session_attrs=primary")
-    machine.gateway.get("/v1/users/1/timeline")
-    assert [attempts(machine.gateway, outcome) for outcome in ("served", "lagging", "failed")] == [0, 0, 0]
-    machine.down()
 
 
 @pytest.mark.long

@@ -27,7 +27,7 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
   }
 
   public let servers: [Server]
-  /// False for a single server, and with `target_session_attrs=primary`.
+  /// False for a single server, and if `target_session_attrs` excludes standbys.
   package let allowsReplicaReads: Bool
 
   private static let form = "postgresql://USER:PASSWORD@HOST:PORT,HOST:PORT/NAME"
@@ -45,7 +45,8 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
     // message about a wrong address quotes the address.
     let afterLogin = text.dropFirst(scheme.count).drop { $0 != "@" && $0 != "/" }.dropFirst()
     let endsInOption = text.contains("@") && text.prefix { $0 != "@" }.contains("password=")
-    guard !afterLogin.contains("@"), !endsInOption, let given = Self.parse(text) else {
+    guard !afterLogin.contains("@"), !endsInOption, let given = Self.options(consuming: PQconninfoParse(text, nil))
+    else {
       throw .refused(
         "the address cannot be read. It has the form \(Self.form), and only options of libpq may follow. "
           + "In a name or password, write @ as %40, / as %2F, % as %25 and a space as %20")
@@ -57,7 +58,7 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
       throw .refused("a port in the address is not a number below 65536. The address has the form \(Self.form)")
     }
     let count = max(1, lists[0].values.count, lists[1].values.count)
-    allowsReplicaReads = count > 1 && given["target_session_attrs"] != "primary"
+    allowsReplicaReads = count > 1 && Self.acceptsStandbys(given)
     let password = RenewedSecret(given["password"])
     servers = (0..<count).map { number in
       var options = Self.defaults.merging(given) { $1 }
@@ -101,8 +102,19 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
     try self.init(String(String(savedText: bytes).prefix { !$0.isNewline }))
   }
 
-  private static func parse(_ text: String) -> [String: String]? {
-    guard let parsed = PQconninfoParse(text, nil) else { return nil }
+  /// The option can also come from the environment or a service file, which libpq reads only for a connection. The
+  /// invalid `sslmode` ends this one before it uses the network.
+  private static func acceptsStandbys(_ given: [String: String]) -> Bool {
+    let attempt = PostgresConnection.withOptions(given.merging(["sslmode": "invalid"]) { $1 }) {
+      PQconnectStartParams($0, $1, 0)
+    }
+    defer { PQfinish(attempt) }
+    let wanted = options(consuming: PQconninfo(attempt))?["target_session_attrs"] ?? "any"
+    return ["any", "read-only", "standby", "prefer-standby"].contains(wanted)
+  }
+
+  private static func options(consuming parsed: UnsafeMutablePointer<PQconninfoOption>?) -> [String: String]? {
+    guard let parsed else { return nil }
     defer { PQconninfoFree(parsed) }
     var options: [String: String] = [:]
     var option = parsed

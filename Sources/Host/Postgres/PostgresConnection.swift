@@ -31,12 +31,7 @@ public final class PostgresConnection {
   public init(_ server: PostgresAddress.Server, name: String) throws(DatabaseError) {
     self.server = server.description
     let options = server.options.merging(["application_name": name]) { $1 }
-    let texts = options.map { (strdup($0.key), strdup($0.value)) }
-    defer { for text in texts.flatMap({ [$0.0, $0.1] }) { free(text) } }
-    guard
-      let opened = PQconnectdbParams(
-        texts.map { UnsafePointer($0.0) } + [nil], texts.map { UnsafePointer($0.1) } + [nil], 0)
-    else { throw .away("out of memory") }
+    guard let opened = Self.withOptions(options, { PQconnectdbParams($0, $1, 0) }) else { throw .away("out of memory") }
     if let obstacle = Self.obstacle(opened, server) {
       PQfinish(opened)
       throw obstacle
@@ -47,6 +42,15 @@ public final class PostgresConnection {
   }
 
   deinit { PQfinish(handle) }
+
+  /// Gives `connect` the names and the values in libpq's form.
+  static func withOptions(
+    _ options: [String: String], _ connect: ([UnsafePointer<CChar>?], [UnsafePointer<CChar>?]) -> OpaquePointer?
+  ) -> OpaquePointer? {
+    let texts = options.map { (strdup($0.key), strdup($0.value)) }
+    defer { for text in texts.flatMap({ [$0.0, $0.1] }) { free(text) } }
+    return connect(texts.map { UnsafePointer($0.0) } + [nil], texts.map { UnsafePointer($0.1) } + [nil])
+  }
 
   private static func obstacle(_ handle: OpaquePointer, _ server: PostgresAddress.Server) -> DatabaseError? {
     // Only a second attempt can be verbose. A server that was silent has no code to tell.

@@ -162,24 +162,18 @@ extension PostgresStore {
     }
   }
 
-  /// Even `VACUUM FULL` keeps the deleted rows that an open transaction or a standby's query may still see. `ask` runs a
-  /// query that gives one text.
+  /// Even `VACUUM FULL` keeps the rows that were deleted after the `CleanupHorizon`. `ask` runs a query that gives one
+  /// text.
   private static func waitForOldSnapshots(
     in place: String, _ pause: () throws -> Void, ask: (String) throws -> String
   ) throws {
     let now = try ask("SELECT (txid_current() % 4294967296)::text")
-    let isOlder = "> age('\(now)'::xid)"
-    let holders = """
-      SELECT 1 FROM pg_stat_activity WHERE coalesce(datname = current_database(), true) AND pid <> pg_backend_pid()
-        AND coalesce(backend_type, '') <> 'autovacuum worker' AND greatest(age(backend_xmin), age(backend_xid)) \(isOlder)
-      UNION ALL SELECT 1 FROM pg_replication_slots WHERE age(xmin) \(isOlder)
-      """
+    var holder = ""
     for _ in 0..<240 {
-      if try ask("SELECT count(*)::text FROM (\(holders)) holders") == "0" { return }
+      holder = try ask(CleanupHorizon.firstHolder(where: "age > age('\(now)'::xid)"))
+      if holder.isEmpty { return }
       try pause()
     }
-    throw DatabaseError(
-      state: "55000", "an old transaction or a replication slot keeps deleted rows in \(place). End it, and erase again"
-    )
+    throw DatabaseError(state: "55000", "\(holder) keeps deleted rows in \(place). Remove the cause, and erase again")
   }
 }

@@ -19,7 +19,8 @@ package enum TemporaryPostgres {
     folder=$(mktemp -d /tmp/streamsocial-postgres-XXXXXX) && cd "$folder" || exit
     [ "$(id -u)" != 0 ] || chown nobody .
     run initdb --no-sync --auth=trust --username=social --encoding=UTF8 --locale=C data >log &&
-      run pg_ctl start -D data -l server.log -o "-h '' -k $folder -F -c max_connections=400" >log && echo "$folder"
+      run pg_ctl start -D data -l server.log \\
+        -o "-h '' -k $folder -F -c max_connections=400 -c max_prepared_transactions=1" >log && echo "$folder"
     echo
     exec >log
     read -r _
