@@ -62,6 +62,8 @@ public struct PlatformView: Codable, Sendable, Equatable {
     public var servers: [Server]
     /// Empty while there is no primary.
     public var members: [Member]
+    /// What keeps the primary from removing old row versions, such as the replication slot of a stopped standby.
+    public var vacuumBlockedBy: String?
 
     public struct Server: Codable, Sendable, Equatable {
       public var address: String

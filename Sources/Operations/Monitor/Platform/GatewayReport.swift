@@ -77,7 +77,7 @@ struct GatewayReport: Sendable, Equatable {
         .init(
           part: text($0["part"]), name: text($0["name"]), isSilent: $0["silent"]?.bool ?? false,
           errors: $0["errors_total"]?.integer ?? 0)
-      })
+      }, vacuumBlockedBy: json["vacuum_blocked_by"].map { text($0) })
   }
 
   private static func consumer(_ json: JSON) -> ConsumerView {

@@ -8,6 +8,7 @@ struct PlatformProblem: Equatable {
     case resultsStale = "results-stale"
     case setAside = "events-set-aside"
     case archiveMissing = "archive-missing"
+    case vacuumBlocked = "vacuum-blocked"
   }
 
   var kind: Kind
@@ -21,7 +22,7 @@ struct PlatformProblem: Equatable {
   var next: NextCommand?
 
   /// Whether users cannot write, at least through one gateway.
-  var stopsWrites: Bool { ![.resultsStale, .setAside, .archiveMissing].contains(kind) }
+  var stopsWrites: Bool { ![.resultsStale, .setAside, .archiveMissing, .vacuumBlocked].contains(kind) }
 
   /// The next command as the action of an alert.
   var action: String { next.map { "this \($0.reason): `\($0.command)`" } ?? "" }
@@ -35,10 +36,11 @@ struct PlatformProblem: Equatable {
     // The first copy may bring the log before its archive.
     let awaitsCopy = model.mirrors?.contains { $0.isCopying && $0.completeUntil == nil } == true
     let gateways = platform.gateways.filter { !standsBy || $0.isStandby != true }
+    let vacuum: [PlatformProblem] = platform.database?.vacuumBlockedBy.map { [blockedVacuum(by: $0)] } ?? []
     return gateways.compactMap { of($0, among: platform.gateways, commands, servers) }
       + (model.consumers ?? []).compactMap { of($0, commands) }
       + [platform.setAside].compactMap { $0.map { of($0, commands, servers) } }
-      + (platform.erasure?.trouble == nil || awaitsCopy ? [] : [missingArchive(commands, servers)])
+      + (platform.erasure?.trouble == nil || awaitsCopy ? [] : [missingArchive(commands, servers)]) + vacuum
   }
 
   // MARK: - Gateways
@@ -138,6 +140,16 @@ struct PlatformProblem: Equatable {
       next: NextCommand(
         command: commands.asking(servers, "topics list"),
         reason: "shows whether the archive topic exists; see docs/guides/refusals.md#the-platform"))
+  }
+
+  private static func blockedVacuum(by holder: String) -> PlatformProblem {
+    PlatformProblem(
+      kind: .vacuumBlocked, severity: .warning, word: .degraded,
+      text: "reads get slower and erasure waits, because \(holder) keeps old rows in PostgreSQL",
+      headline: "PostgreSQL cannot remove old rows.",
+      next: NextCommand(
+        command: "streamsocial results",
+        reason: "shows which standby is away; start it, or see docs/guides/refusals.md#the-platform"))
   }
 
   // MARK: - Commands

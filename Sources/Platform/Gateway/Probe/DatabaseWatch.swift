@@ -9,6 +9,7 @@ struct DatabaseWatch: Sendable {
   private let store: PostgresStore
   private let name: String
   private(set) var members: [PlatformMember] = []
+  private var cleanupBlocker: String?
   /// Whether a server has results of the timeline that are safe to serve.
   private var hasTimeline = false
   /// How many renewals in a row have found no server with all blocks and deletions.
@@ -29,6 +30,7 @@ struct DatabaseWatch: Sendable {
     // Without a primary nobody can report, so nothing is known about the others.
     let hasReported = (try? store.report(part: PlatformMember.gateway, name: name)) != nil
     watch.members = hasReported ? (try? store.members()) ?? [] : []
+    watch.cleanupBlocker = hasReported ? try? store.cleanupBlocker() : nil
     guard let generations = try? store.generations() else { return watch }
     try? store.checkForSplitBrain(generations)
     let isBuilt: Bool = generations.contains { $0.sink == .timeline && $0.isReady }
@@ -62,6 +64,7 @@ struct DatabaseWatch: Sendable {
       json.member("errors_total", member.errors.count)
       json.close("}")
     }
+    if let cleanupBlocker { json.member("vacuum_blocked_by", cleanupBlocker) }
     json.close("}")
   }
 }
