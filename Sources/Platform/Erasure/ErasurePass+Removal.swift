@@ -117,7 +117,7 @@ extension ErasurePass {
       let start = try site.offset(of: .events(partition), at: .start)
       if start > 0, horizons[partition] == nil { horizons[partition] = start }
     }
-    try site.clean(survivors.cleaning(horizons: horizons, time: editions.map(\.edition.cut.id.milliseconds).max() ?? 0))
+    try site.clean(survivors.cleaning(horizons: horizons))
   }
 
   /// Waits until no replica is larger than what clients can read. Then none has an older segment.

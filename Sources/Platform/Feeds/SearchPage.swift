@@ -57,7 +57,7 @@ extension Feed {
     let (posts, progress) = try view.storedWithProgress(ids)
     let absences = try view.absences(among: Array(progress.keys))
     var everLocked = try matches.everLocked(among: ids.filter { posts[$0] == nil }.map(\.author))
-    // An index of release 0.4 has skipped the locks.
+    // A migrated index may lack the locks.
     everLocked.formUnion(try view.locked(among: Array(progress.keys)))
     if flaw("a search is ahead of a lock") { everLocked = [] }
     return hits.map { hit -> PostFacts? in

@@ -99,11 +99,6 @@ struct Batch {
     }
   }
 
-  /// Whether it makes an account private.
-  var hasLock: Bool {
-    entries.contains { if case .success(let accepted) = $0.result { accepted.event.type == .lock } else { false } }
-  }
-
   var accepted: [Event] { entries.compactMap { try? $0.result.get().event } }
 
   /// Reads hide what a suspended user has written, but nothing undoes the decisions of a suspended moderator.

@@ -1,12 +1,10 @@
 import EventLoop
 import HTTPServer
 import KafkaClient
-import PostgresResults
 import Primitives
 import Results
 import Sinks
 import Social
-import Synchronization
 
 /// Serves the platform's page and API on its own thread.
 ///
@@ -72,14 +70,6 @@ public final class GatewayServer: Sendable {
       tokenRule: options.effectiveTokenRule,
       hosts: options.hosts, publicPaths: ["/health/live", "/health/ready", "/health/readable"], ownPagesOnly: ["v1"],
       origins: options.origins, visitors: options.admitsVisitors ? .ofPlatform : nil)
-  }
-
-  /// The processes that have reported to the database, as of the last second.
-  package var databaseMembers: [PlatformMember] { service.databaseMembers.withLock { $0 } }
-
-  /// Answers writes and `/health/ready` with 503 and this reason. Nil ends that.
-  package func blockWrites(because reason: String?) {
-    loop.submit { [service] in service.writeBlocker = reason }
   }
 
   /// How long open requests may take when the gateway stops.

@@ -48,10 +48,6 @@ final class GatewayService: @unchecked Sendable {
   private var early: [(HTTPRequest, HTTPResponder)] = []
   /// The reason why there is no intake yet.
   private var trouble = "the gateway is searching for the cluster"
-  /// The reason why a running gateway must accept no events for now.
-  var writeBlocker: String?
-  /// For other threads.
-  let databaseMembers = Mutex<[PlatformMember]>([])
   /// Since when the gateway cannot read its own writes from the log, in Unix milliseconds.
   private var stalledSince: Int64?
   /// The probe's second in which the brokers last reported all ends of `user-actions`.
@@ -93,7 +89,6 @@ final class GatewayService: @unchecked Sendable {
       checkContact()
     }
     probe.afterReading = { [unowned self] in
-      databaseMembers.withLock { [members = probe.databaseMembers] in $0 = members }
       if writeTrouble == nil { timekeeper?.tick(reviewing: intake?.handleRaces.tick() ?? []) }
     }
     if let store = reader.place.database {
@@ -311,7 +306,6 @@ final class GatewayService: @unchecked Sendable {
     }
 
   private func write(_ request: HTTPRequest, _ responder: HTTPResponder) {
-    if let writeBlocker { return responder.respond(Refusal.notReady(writeBlocker).response) }
     guard let intake else { return responder.respond(Refusal.notReady(trouble).response) }
     intake.take(request.body, from: Caller(request.user), responder)
   }
@@ -345,7 +339,7 @@ final class GatewayService: @unchecked Sendable {
   /// Why writes cannot succeed. Nil if they can.
   /// A login that fails is no trouble as long as the open connections work.
   private var writeTrouble: String? {
-    writeBlocker ?? (intake == nil ? trouble : probe.core.writeFailure).map { ClientSecurity.ofThisProcess.trouble ?? $0 }
+    (intake == nil ? trouble : probe.core.writeFailure).map { ClientSecurity.ofThisProcess.trouble ?? $0 }
   }
 
   private func tellReadiness(_ responder: HTTPResponder) {

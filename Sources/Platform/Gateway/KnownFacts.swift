@@ -50,7 +50,6 @@ final class KnownFacts: @unchecked Sendable {
   private var loaded: [PartitionName: SocialReader.Progress]?
   private var catchUpDeadline: Int64 = 0
   private var isLoading = false
-  private var hasSealed = false
   /// Whether the last load has all records that the gateway did not read itself.
   private var hasLoadedAll = false
   /// A rejoin can replace the end of a standby's log unnoticed, so the results are loaded again after a takeover.
@@ -207,15 +206,7 @@ final class KnownFacts: @unchecked Sendable {
   func applyRules(to batch: Batch, then done: @escaping (Batch) -> Void) {
     var batch = batch
     batch.assignArrivals(from: &clock, now: EventLoop.wallClockMilliseconds)
-    guard !hasSealed, batch.hasLock else { return refuseForbidden(in: batch, then: done) }
-    // Consumers seal the results, too, but only when they reach the lock. Until then, an open stream of release 0.4
-    // would get the replies in private threads. A failure must not keep a user from locking the account.
-    loop.offload { [reader] in
-      (try? reader.store.seal()) != nil
-    } then: { [self, batch] isSealed in
-      hasSealed = isSealed
-      refuseForbidden(in: batch, then: done)
-    }
+    refuseForbidden(in: batch, then: done)
   }
 
   private func refuseForbidden(in batch: Batch, then done: @escaping (Batch) -> Void) {

@@ -2,8 +2,7 @@ import JSON
 
 /// How the log spells a `lock`: as a `suspend` with `"means": "lock"`.
 ///
-/// Release 0.4 skips types that it does not know, so it would publish a private account's posts. It hides those of a
-/// suspended account, even in a stream that is open already.
+/// A reader of the log that knows no locks then hides the account, instead of publishing its posts.
 enum LockRecord {
   private static let moderator = "streamsocial lock"
   private static let reason = "This account is private. Do not unsuspend it: upgrade, and rebuild the results."

@@ -53,7 +53,6 @@ enum GatewayCommand {
     ProcessLimits.raiseOpenFiles()
     let createsTopics = arguments[ConsumerCommand.createTopics]
     let (ends, end) = AsyncStream.makeStream(of: GatewayError?.self)
-    let oldConsumers = OldConsumers(servers: servers, directory: directory + "/platform", database: results.database)
     var viewCheck: Task<Void, Never>?
     if case .files(let path) = results {
       let views = LostViews(servers: servers, directory: path)
@@ -64,13 +63,9 @@ enum GatewayCommand {
       options,
       topics: {
         if createsTopics { try await DeletedLog.check(for: results, on: servers) }
-        let counts = try await PlatformTopics.counts(on: servers, creating: createsTopics)
-        try await oldConsumers.requireNone()
-        return counts
+        return try await PlatformTopics.counts(on: servers, creating: createsTopics)
       },
       say: { ServiceLog.say("gateway", $0) }, failed: { end.yield($0) })
-    let watch = blockWrites(of: server, during: oldConsumers)
-    defer { watch.cancel() }
     Terminal.print("Platform: \(server.url)")
     Signals.onTermination { end.yield(nil) }
     for await error in ends {
@@ -80,20 +75,6 @@ enum GatewayCommand {
       break
     }
     return .success
-  }
-
-  private static func blockWrites(of server: GatewayServer, during consumers: OldConsumers) -> Task<Void, Never> {
-    Task.detached {
-      await consumers.watch {
-        server.databaseMembers
-      } report: { obstacle in
-        server.blockWrites(because: obstacle?.description)
-        let ended =
-          "writes are accepted again, since no old consumer is visible. Make sure that it has stopped. If it has read "
-          + "events, rebuild timeline and notifications"
-        ServiceLog.say("gateway", obstacle.map { "writes are refused: \($0)" } ?? ended)
-      }
-    }
   }
 
   private static func notificationWebhook(_ arguments: Arguments, directory: String) throws -> NotificationWebhook? {

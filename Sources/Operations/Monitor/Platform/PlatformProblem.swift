@@ -67,12 +67,10 @@ struct PlatformProblem: Equatable {
       let login = NextCommand(
         command: "streamsocial topics list -b \(Phrase.word(servers)) --command-config FILE_OF_THE_GATEWAY",
         reason: "tests the gateway's credentials; correct that file, and the gateway reads it again")
-      // The second wording comes from gateways of release 0.5.
-      let isRejected = reason.hasPrefix("cannot authenticate") || reason.hasPrefix("cannot log in")
       return PlatformProblem(
         kind: .writesFailing, subject: subject, severity: .critical, word: word,
         text: "\(users) cannot post through \(name): \(reason)", headline: Judgement.sentence("\(users) cannot post"),
-        next: isRejected ? login : partitions)
+        next: reason.hasPrefix("cannot authenticate") ? login : partitions)
     case .down:
       return PlatformProblem(
         kind: .gatewayDown, subject: subject, severity: .critical, word: word,

@@ -8,7 +8,7 @@ import Sinks
 struct DatabaseWatch: Sendable {
   private let store: PostgresStore
   private let name: String
-  private(set) var members: [PlatformMember] = []
+  private var members: [PlatformMember] = []
   private var cleanupBlocker: String?
   /// Whether a server has results of the timeline that are safe to serve.
   private var hasTimeline = false

@@ -45,8 +45,6 @@ final class Probe {
   /// For other regular queries. Beside the probe's own, each would keep a further connection to the database open.
   var afterReading: () -> Void = {}
 
-  var databaseMembers: [PlatformMember] { database?.members ?? [] }
-
   /// Whether the gateway can answer reads, for load balancers.
   var isReadable: Bool {
     (database?.isReadable ?? (hasReadTimeline && !isBuildingTimeline))
