@@ -13,30 +13,25 @@ public enum Sink: String, CaseIterable, Sendable {
 
   /// Its tables besides the common ones, and what each store adds to their definitions.
   private var layout: (tables: [ResultTable], sqlite: String, postgres: String) {
-    switch self {
+    let (retention, tagIndex) = (NotificationRetention.table, AnalyticsTables.tagIndex)
+    return switch self {
     case .timeline: (TimelineTables.all, TimelineTables.sqliteIndexes, TimelineTables.postgresIndexes)
-    case .notifications: (NotificationTables.all, NotificationTables.sqliteIndexes, NotificationTables.postgresIndexes)
+    case .notifications:
+      (
+        NotificationTables.all, NotificationTables.sqliteIndexes + retention.sqliteSchema,
+        NotificationTables.postgresIndexes + retention.postgresSchema
+      )
     case .searchIndex: ([ResultTable.documents], "", "")
-    case .analytics: (AnalyticsTables.all, AnalyticsTables.sqliteIndexes, AnalyticsTables.postgresIndexes)
-    case .recommendations: (TasteTables.all, "", "")
+    case .analytics:
+      (AnalyticsTables.all, AnalyticsTables.sqliteIndexes + tagIndex, AnalyticsTables.postgresIndexes + tagIndex)
+    case .recommendations: (TasteTables.all, HistoryReader.tasteIndex, HistoryReader.tasteIndex)
     }
   }
 
   package var allTables: [ResultTable] { ResultTable.common + layout.tables }
   /// Without the search index, which each store defines itself.
-  package var sqliteTables: String { allTables.map(\.sqliteSchema).joined() + layout.sqlite + (addition?.sqlite ?? "") }
-  package var postgresTables: String { allTables.map(\.postgresSchema).joined() + layout.postgres + (addition?.postgres ?? "") }
-
-  /// The table or index that results of release 0.5 lack, and a table that they have. See also `TimelineUpgrade`.
-  package var addition: (name: String, beside: String, sqlite: String, postgres: String)? {
-    let retention = NotificationRetention.table
-    return switch self {
-    case .notifications: (retention.name, "told", retention.sqliteSchema, retention.postgresSchema)
-    case .recommendations: ("taste_newest", "taste", HistoryReader.tasteIndex, HistoryReader.tasteIndex)
-    case .analytics: ("tag_use_tag", "tag_use", AnalyticsTables.tagIndex, AnalyticsTables.tagIndex)
-    case .timeline, .searchIndex: nil
-    }
-  }
+  package var sqliteTables: String { allTables.map(\.sqliteSchema).joined() + layout.sqlite }
+  package var postgresTables: String { allTables.map(\.postgresSchema).joined() + layout.postgres }
 
   /// The tables whose rows go with their user's account.
   package var accountTables: [ResultTable] {
@@ -44,7 +39,7 @@ public enum Sink: String, CaseIterable, Sendable {
     return flaw("a deleted account stays in one table") ? Array(all.dropLast()) : all
   }
 
-  /// Increase this when a schema or the meaning of a table changes, and extend `Migration`.
+  /// Increasing this rebuilds the results from the log. A change that needs no log is a step in each store's `Migrations`.
   package var version: Int64 { 5 }
   /// Since this version, only the meanings have changed.
   package static let firstVersionOfTables: Int64 = 4

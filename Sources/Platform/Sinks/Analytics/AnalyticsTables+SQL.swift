@@ -1,7 +1,6 @@
 extension AnalyticsTables {
   /// `tag` is the key that all spellings of a tag have. `post` is the id of the post with the tag, which is needed when
-  /// the post is edited or deleted. `crowd` counts the rows of `active`. `tag_hour` counts the tags of new posts,
-  /// including private ones; only gateways of release 0.5 read it.
+  /// the post is edited or deleted. `crowd` counts the rows of `active`.
   static let all: [ResultTable] = [
     ResultTable(
       "amount", ["minute": .number, "type": .text, "n": .number], key: "minute, type", owner: .everybody, fillFactor: 50
@@ -13,8 +12,6 @@ extension AnalyticsTables {
     ResultTable(
       "tag_use", ["minute": .number, "tag": .key, "user": .user, "post": .id, "shown": .key],
       key: "minute, tag, user, post", postgresKey: "user, post, tag"),
-    ResultTable(
-      "tag_hour", ["hour": .number, "tag": .key, "n": .number], key: "hour, tag", owner: .everybody, fillFactor: 70),
     ResultTable(
       "views", ["hour": .number, "post": .post, "n": .number], key: "hour, post", owner: .everybody, fillFactor: 70),
   ]
@@ -58,8 +55,6 @@ extension WriteSQL {
         ON CONFLICT (\(period), \(subject)) DO UPDATE SET n = t.n + excluded.n
         """)
   }
-
-  package static let countTag = add(to: "tag_hour", "hour", "tag", "text")
 
   static let seeUser = WriteSQL(
     sqlite: "INSERT OR IGNORE INTO active VALUES (?, ?)", columns: "user bytea, day bigint",

@@ -25,7 +25,6 @@ final class AnalyticsTables: SinkTables {
   private let view: any RowWrite
   private let deleteTags: any RowWrite
   private let useTag: any RowWrite
-  private let countTag: any RowWrite
   /// What `flush` must add. Most events repeat a key of their batch.
   private var amounts: [Key<EventType>: Int64] = [:]
   private var views: [Key<PostID>: Int64] = [:]
@@ -37,15 +36,13 @@ final class AnalyticsTables: SinkTables {
     view = try prepare(.add(to: "views", "hour", "post", "bytea"))
     deleteTags = try prepare(.deleteTags)
     useTag = try prepare(.useTag)
-    countTag = try prepare(.countTag)
   }
 
   static func expiries(now: Int64) -> [(table: String, column: String, oldest: Int64)] {
     let oldest = now - memory
     return [
       ("tag_use", "minute", (now - tagMemory) / minute), ("amount", "minute", oldest / minute),
-      ("tag_hour", "hour", oldest / hour), ("views", "hour", oldest / hour), ("active", "day", oldest / day),
-      ("crowd", "day", oldest / day),
+      ("views", "hour", oldest / hour), ("active", "day", oldest / day), ("crowd", "day", oldest / day),
     ]
   }
 
@@ -70,18 +67,12 @@ final class AnalyticsTables: SinkTables {
     }
     guard let (post, text) = change.event.writing else { return }
     for tag in Entity.tags(in: text).prefix(Self.maximumTags) {
-      let key = tag.key
       useTag.bind(1, post.id.milliseconds / Self.minute)
-      useTag.bind(2, key)
+      useTag.bind(2, tag.key)
       useTag.bind(3, post.author)
       useTag.bind(4, post.id)
       useTag.bind(5, tag.shown)
       try useTag.run()
-      guard type != .edit else { continue }
-      countTag.bind(1, post.id.milliseconds / Self.hour)
-      countTag.bind(2, key)
-      countTag.bind(3, Int64(1))
-      try countTag.run()
     }
   }
 

@@ -5,7 +5,7 @@ import Primitives
 ///
 /// Brokers also call a member fenced if it merely lost its session. Only this file shows that another process came.
 public struct InstanceMark: Sendable {
-  /// Releases up to 0.5 write only the number.
+  /// Gateways of the previous release refuse writes while a mark lacks it.
   private static let suffix: String = " v2\n"
 
   private let path: String
@@ -28,13 +28,5 @@ public struct InstanceMark: Sendable {
   package static func instances(of sink: Sink, in directory: String) -> [Int] {
     let names: [String] = (try? SinkDirectory(directory, sink).names()) ?? []
     return names.filter { $0.hasPrefix("instance-") }.compactMap { Int($0.dropFirst("instance-".count)) }
-  }
-
-  /// The paths of the marks of those instances that last started with release 0.5 or older.
-  package static func oldPaths(of sink: Sink, in directory: String) -> [String] {
-    let folder = SinkDirectory(directory, sink)
-    let names: [String] = (try? folder.names()) ?? []
-    let paths: [String] = names.filter { $0.hasPrefix("instance-") }.map { "\(folder.path)/\($0)" }
-    return paths.filter { path in SmallFile.text(of: path).map { !$0.isEmpty && !$0.hasSuffix(suffix) } ?? false }
   }
 }

@@ -21,6 +21,4 @@ package protocol ResultStore: Sendable {
   func model() throws(DatabaseError) -> StoredModel
   /// Replaces both parts of the `StoredModel` in one transaction.
   func replaceModel(_ model: ItemModel, _ authors: [UserID], ranking: [UInt8]) throws(DatabaseError)
-  /// Shuts earlier releases out, because they would ignore a lock. It does nothing to sealed results.
-  func seal() throws(DatabaseError)
 }

@@ -1,7 +1,7 @@
 import Primitives
 import Social
 
-/// A model as the stores keep it. The weights of the authors have a table of their own, which release 0.4 reads, too.
+/// A model as the stores keep it. The weights of the authors have a table of their own.
 package struct StoredModel {
   /// The rows of the `ItemModel`, one after the other.
   package var weights: [UInt8] = []

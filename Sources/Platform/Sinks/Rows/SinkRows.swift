@@ -7,8 +7,6 @@ import Social
 /// Queries are written once, in the SQL that SQLite and PostgreSQL have in common. Each reads one table, and is given
 /// all its keys at once, because a round trip to PostgreSQL costs more than a look-up. SQLite has a file for each
 /// partition, so the caller must merge the rows: add counts, sort lists and cut them.
-///
-/// To read `post.app_id`, `stub.about` or `amend.attachments`, add `_row` to the table's name. See `FileSeal`.
 package protocol SinkRows {
   /// Runs the query with each list of parameters, in their order. `row` also gets the number of the list.
   ///

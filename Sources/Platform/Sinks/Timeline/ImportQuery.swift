@@ -32,7 +32,7 @@ extension SocialReader {
     try view { view throws(DatabaseError) in
       let sql = """
         SELECT user FROM profile WHERE stamp < \(startOf2026) OR stamp < since - \(longestDelay)
-        UNION SELECT user FROM post_row WHERE stamp < \(startOf2026)
+        UNION SELECT user FROM post WHERE stamp < \(startOf2026)
         UNION SELECT user FROM bond WHERE kind = \(bond: .follow) AND stamp < \(startOf2026)
         """
       try view.rows.scan(sql) { take($0.user(0)) }
@@ -60,7 +60,7 @@ extension SocialReader {
   /// Calls `take` with every post, comment and share that has no id of the app.
   package func eachPostWithoutAppID(_ take: (PostID) -> Void) throws(DatabaseError) {
     try view { view throws(DatabaseError) in
-      try view.rows.scan("SELECT user, id FROM post_row WHERE app_id IS NULL") { $0.entry(0).map(take) }
+      try view.rows.scan("SELECT user, id FROM post WHERE app_id IS NULL") { $0.entry(0).map(take) }
     }
   }
 

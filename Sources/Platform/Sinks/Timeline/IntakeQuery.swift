@@ -59,7 +59,7 @@ extension SocialReader {
   /// Calls `take` with every post and comment that has an id of the app.
   package func eachImportedPost(_ take: (PostID) -> Void) throws(DatabaseError) {
     try view { view throws(DatabaseError) in
-      try view.rows.scan("SELECT user, id FROM post_row WHERE app_id IS NOT NULL") { $0.entry(0).map(take) }
+      try view.rows.scan("SELECT user, id FROM post WHERE app_id IS NOT NULL") { $0.entry(0).map(take) }
     }
   }
 

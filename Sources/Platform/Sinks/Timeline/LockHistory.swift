@@ -8,14 +8,6 @@ import Social
 /// - `privateDeletion`: a post that was deleted while its account was private.
 /// - `privateTakedown`: the same for a takedown. It has no effect while the post is restored.
 struct LockHistory {
-  /// Release 0.5 stored no such rows. These threads are private at the upgrade, and stay so.
-  static let backfill = """
-    INSERT INTO barrier SELECT d.user, \(barrier: .privateDeletion), d.target, 0, 0 FROM bond b CROSS JOIN barrier d
-    WHERE b.kind = \(bond: .lock) AND d.user = b.user AND d.kind = \(barrier: .post) ON CONFLICT DO NOTHING;
-    INSERT INTO barrier SELECT r.user, \(barrier: .privateTakedown), r.target, 0, 0 FROM bond b CROSS JOIN ruling r
-    WHERE b.kind = \(bond: .lock) AND r.user = b.user AND r.kind = \(target: .post) AND r.verb = 0 ON CONFLICT DO NOTHING;
-    """
-
   private let clearStart: any RowWrite
   private let setStart: any RowWrite
   private let keepPrivate: any RowWrite

@@ -10,13 +10,13 @@ import Social
 package struct LookTable {
   package static let table = ResultTable(
     "look", ["user": .user, "hash": .number], key: "hash, user", owner: .userForGood)
-  /// The users and handles from which an upgrade fills the table.
-  package static let handlesQuery =
+  /// The users and handles from which `renew` fills the table.
+  private static let handlesQuery =
     "SELECT user, value FROM profile WHERE part = 'handle' UNION ALL SELECT user, value FROM former"
   /// An empty index, whose name records that the table has the hashes of this ICU version. Those of others stay, for
   /// processes that have not been upgraded yet.
   package static let marker = "look_icu_\(Appearance.version)"
-  package static let markerSchema = "CREATE INDEX \(marker) ON look(hash) WHERE hash IS NULL;"
+  static let markerSchema = "CREATE INDEX \(marker) ON look(hash) WHERE hash IS NULL;"
 
   package static func hashes(of handle: String) -> [Int64] { Appearance.looks(of: handle).map(hash).sorted() }
 
@@ -24,6 +24,13 @@ package struct LookTable {
     var hash = ContentHash()
     hash.add(look.utf8)
     return Int64(bitPattern: hash.value)
+  }
+
+  /// Adds the hashes of this ICU version, for the handles that users have or had.
+  package static func renew(in tables: any MigratedTables) throws(DatabaseError) {
+    try tables.define(markerSchema)
+    let looks = try LookTable { sql throws(DatabaseError) in try tables.prepare(sql) }
+    try tables.eachRow(of: handlesQuery) { row throws(DatabaseError) in try looks.add(row.text(1), of: row.user(0)) }
   }
 
   private let insert: any RowWrite

@@ -20,7 +20,7 @@ package struct ModerationTables {
   /// The `id` of an import's suspension in `sanction`.
   private static let importID = EventID(atLeast: 1)
 
-  /// The tables of moderation that release 0.4 had. `sanction` has the newest decision about each `Sanction`, also one
+  /// `sanction` has the newest decision about each `Sanction`, also one
   /// that has lifted it.
   static let all: [ResultTable] = [
     CaseTables.reports, CaseTables.rulings,

@@ -76,7 +76,7 @@ extension TimelineView {
       utterance.event?.writing.map { (place: place, post: $0.post, text: $0.text) }
     }
     let edits: [End] = try rows.own(
-      "SELECT stamp, text, attachments FROM amend_row WHERE user = ?1 AND id = ?2 AND text IS NOT NULL", each: texts,
+      "SELECT stamp, text, attachments FROM amend WHERE user = ?1 AND id = ?2 AND text IS NOT NULL", each: texts,
       { [$0.post.author, $0.post.id] },
       read: { written, row in
         let edit = Amendment(row)

@@ -101,7 +101,7 @@ extension TimelineView {
       """
       SELECT stamp, text, attachments,
         (SELECT e.stamp FROM ended e WHERE e.user = ?1 AND e.kind = \(bond: .attachments) AND e.target = ?3)
-      FROM amend_row WHERE user = ?1 AND id = ?2 AND text IS NOT NULL
+      FROM amend WHERE user = ?1 AND id = ?2 AND text IS NOT NULL
       """, posts.map { [$0.author, $0.id, $0] }, isOwn: true
     ) { place, row in
       var revision = Revision()

@@ -10,7 +10,7 @@ extension TimelineTables {
   /// the ids of imported posts that were deleted. Both outlast their accounts, so old mentions and ids pass to nobody
   /// else.
   static let all: [ResultTable] =
-    ModerationUpgrade.tables + [
+    caseTables + [
       ResultTable(
         "post",
         [
@@ -33,23 +33,28 @@ extension TimelineTables {
       ResultTable(
         "tally", ["target": .target(userKinds: [TallyKind.followers.rawValue]), "kind": .kind, "n": .number],
         key: "target, kind", owner: .everybody, fillFactor: 70),
-    ] + added + TimelineUpgrade.all.flatMap(\.tables)
+    ] + relationTables + [AudienceTables.limits] + ArrivalTables.all
 
-  /// The tables that release 0.3 did not have. Its results get them empty, except for `word`. It can go on using them.
-  private static let added = [barriers] + TraceTables.all + ModerationTables.all + PersonTables.all
+  static let caseTables = [CaseTables.evidence, CaseTables.terms, ModerationTables.expiries, ReplacementTable.table]
+  static let caseIndexes = """
+    CREATE INDEX evidence_target ON evidence(target, arrival);
+    CREATE INDEX expiry_until ON expiry(until);
+    CREATE INDEX replacement_arrival ON replacement(arrival);
+    """
+
+  static let relationTables = [barriers] + TraceTables.all + ModerationTables.all + PersonTables.all
   /// The condition on `id` keeps PostgreSQL from reading all likes of a post to find that of one user.
-  private static let addedIndexes = """
+  static let relationIndexes = """
     CREATE INDEX barrier_blocker ON barrier(target) WHERE kind = \(barrier: .block);
     CREATE INDEX bond_liker ON bond(target, id) WHERE kind = \(bond: .like) AND id IS NOT NULL;
     \(TraceTables.indexes) \(PersonTables.indexes) \(ModerationTables.indexes)
     """
 
-  /// Adds these tables, and the empty table `inherited`, which tells `verify` that they may lack rows.
-  package static func upgrade(_ schema: (ResultTable) -> String) -> String {
-    (added.map(schema).joined() + addedIndexes + "CREATE TABLE inherited(n int PRIMARY KEY);")
-  }
-  /// The users and names from which an upgrade fills `word`.
-  package static let namesQuery = "SELECT user, value FROM profile WHERE part = 'name'"
+  /// Those that are the same in both stores.
+  private static let commonIndexes = """
+    \(relationIndexes) \(AudienceTables.indexes) \(HistoryReader.followIndex) \(TimelineView.recentIndexes)
+    \(TimelineView.bookmarkIndex) \(TimelineView.reactorIndex) \(ArrivalTables.indexes)
+    """
 
   /// The times in which reactions did not count: blocks that have ended or were repeated, and deletions, whose `until`
   /// is 0. It also has the replies that deleted accounts had hidden.
@@ -71,12 +76,12 @@ extension TimelineTables {
     CREATE INDEX post_app ON post(app_id, kind) WHERE app_id NOT NULL;
     CREATE INDEX bond_follower ON bond(target, id) WHERE kind = \(bond: .follow);
     CREATE INDEX bond_blocker ON bond(target) WHERE kind = \(bond: .block);
-    \(ModerationUpgrade.indexes)
+    \(caseIndexes)
     CREATE INDEX profile_handle ON profile(key, since) WHERE key NOT NULL;
     CREATE INDEX former_handle ON former(key, since);
     \(LookTable.markerSchema)
     CREATE INDEX erased_app ON erased(app_id);
-    \(addedIndexes) \(TimelineUpgrade.all.map(\.indexes).joined())
+    \(commonIndexes)
     CREATE TRIGGER post_insert AFTER INSERT ON post WHEN new.kind = \(post: .comment) OR new.kind = \(post: .share) AND NOT EXISTS (
       SELECT 1 FROM post INDEXED BY post_share WHERE kind = \(post: .share) AND about = new.about AND user = new.user AND id <> new.id)
     BEGIN
@@ -104,12 +109,12 @@ extension TimelineTables {
     CREATE INDEX post_app ON post USING hash (app_id) WHERE app_id IS NOT NULL;
     CREATE INDEX bond_follower ON bond(target, id) WHERE kind = \(bond: .follow);
     CREATE INDEX bond_blocker ON bond(target) WHERE kind = \(bond: .block);
-    \(ModerationUpgrade.indexes)
+    \(caseIndexes)
     CREATE INDEX profile_handle ON profile(key, since) WHERE key IS NOT NULL;
     CREATE INDEX former_handle ON former(key, since);
     \(LookTable.markerSchema)
     CREATE INDEX erased_app ON erased USING hash (app_id);
-    \(addedIndexes) \(TimelineUpgrade.all.map(\.indexes).joined())
+    \(commonIndexes)
     """
 
   /// A user no longer counts as one who shared if all the user's shares of that post were removed.
@@ -161,13 +166,13 @@ extension WriteSQL {
 
   static let keepAppID = WriteSQL(
     sqlite:
-      "INSERT INTO erased SELECT user, id, kind, app_id FROM post_row WHERE user = ? AND id = ? AND app_id NOT NULL",
+      "INSERT INTO erased SELECT user, id, kind, app_id FROM post WHERE user = ? AND id = ? AND app_id NOT NULL",
     columns: "user bytea, id uuid",
     postgres:
       "INSERT INTO erased SELECT user, id, kind, app_id FROM given JOIN post USING (user, id) WHERE app_id IS NOT NULL")
 
   static let keepAllAppIDs = WriteSQL(
-    sqlite: "INSERT INTO erased SELECT user, id, kind, app_id FROM post_row WHERE user = ? AND app_id NOT NULL",
+    sqlite: "INSERT INTO erased SELECT user, id, kind, app_id FROM post WHERE user = ? AND app_id NOT NULL",
     columns: "user bytea",
     postgres:
       "INSERT INTO erased SELECT user, id, kind, app_id FROM given JOIN post USING (user) WHERE app_id IS NOT NULL")

@@ -25,11 +25,11 @@ final class ThreadMemory: Sendable {
 
 extension TimelineView {
   private static let parentQuery = """
-    SELECT about FROM post WHERE user = ?1 AND id = ?2 UNION ALL SELECT about FROM stub_row WHERE user = ?1 AND id = ?2
+    SELECT about FROM post WHERE user = ?1 AND id = ?2 UNION ALL SELECT about FROM stub WHERE user = ?1 AND id = ?2
     """
   /// A deleted post that has left no trace was about nothing.
   private static let deletedParentQuery = """
-    SELECT about FROM stub_row WHERE user = ?1 AND id = ?2
+    SELECT about FROM stub WHERE user = ?1 AND id = ?2
     UNION ALL SELECT about FROM unshared WHERE user = ?1 AND id = ?2
     UNION ALL SELECT NULL FROM amend WHERE user = ?1 AND id = ?2 AND text IS NULL
     UNION ALL SELECT NULL FROM gone WHERE user = ?1

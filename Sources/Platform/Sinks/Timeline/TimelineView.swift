@@ -30,7 +30,7 @@ package struct TimelineView {
         ELSE 0 END,
       (SELECT 1 FROM bond b INDEXED BY bond_lock WHERE b.user = ?1 AND b.kind = \(bond: .lock)),
       (SELECT repliers FROM reply_limit l WHERE l.user = ?1 AND l.id = ?2)
-    FROM post_row WHERE user = ?1 AND id = ?2
+    FROM post WHERE user = ?1 AND id = ?2
     """
 
   /// The results of `count` tasks that share their statements. See `SinkRows.interleave`.
@@ -124,7 +124,7 @@ package struct TimelineView {
   private static let commentsQuery = """
     SELECT * FROM (SELECT user, id FROM post WHERE about = ?1 AND id < ?2 AND kind = \(post: .comment)
       ORDER BY id DESC LIMIT ?3) c
-    UNION ALL SELECT * FROM (SELECT user, id FROM stub_row WHERE about = ?1 AND id < ?2 ORDER BY id DESC LIMIT ?3) s
+    UNION ALL SELECT * FROM (SELECT user, id FROM stub WHERE about = ?1 AND id < ?2 ORDER BY id DESC LIMIT ?3) s
     ORDER BY id DESC LIMIT ?3
     """
 
@@ -149,7 +149,7 @@ package struct TimelineView {
       }
     }
     let imported = try rows.all(
-      "SELECT kind, user, id FROM post_row WHERE app_id = ?1 UNION ALL SELECT kind, user, id FROM erased WHERE app_id = ?1",
+      "SELECT kind, user, id FROM post WHERE app_id = ?1 UNION ALL SELECT kind, user, id FROM erased WHERE app_id = ?1",
       each: texts, { [RawText(text: $0.text)] },
       read: { key, row in
         row.entry(1).map { (key: key, rank: ($0.author == key.author ? 0 : 1, row.integer(0), $0)) }

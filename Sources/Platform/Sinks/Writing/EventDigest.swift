@@ -78,7 +78,7 @@ extension SocialReader {
   private func withIDsOfOtherPosts(among events: [Event]) throws(DatabaseError) -> Set<EventDigest> {
     guard !events.isEmpty else { return [] }
     let sql = """
-      SELECT about, edited, text, attachments, (SELECT a.attachments FROM amend_row a WHERE a.user = ?1 AND a.id = ?2)
+      SELECT about, edited, text, attachments, (SELECT a.attachments FROM amend a WHERE a.user = ?1 AND a.id = ?2)
       FROM post WHERE user = ?1 AND id = ?2
       """
     return try store.read(.timeline) { rows throws(DatabaseError) in

@@ -12,9 +12,6 @@ package struct RecordCheck {
     /// An event that cannot change the sink's tables.
     case unused
 
-    /// Whether it makes an account private.
-    package var isLock: Bool { if case .event(let change) = self { change.event.type == .lock } else { false } }
-
     /// Whether it hides, replaces or takes back something that readers could see.
     package var isRestriction: Bool {
       guard case .event(let change) = self else { return false }
