@@ -102,10 +102,10 @@ def test_reads_fail_while_a_file_of_the_timeline_cannot_be_migrated(broker, stac
     gateway.end()
     timeline.end()
     folder = broker.directory / "platform"
-    # Release 0.5 has neither the marker nor this table. Adding it fails, as it does while another process migrates.
+    # Old views lack the marker, the step and this table. Adding it fails, as it does while another process migrates.
     (folder / "timeline-required").unlink(missing_ok=True)
     with contextlib.closing(sqlite3.connect(folder / "timeline/user-actions-1.1.db")) as file:
-        file.executescript("ALTER TABLE mark_arrival RENAME TO obstacle")
+        file.executescript("DROP TABLE migration; ALTER TABLE mark_arrival RENAME TO obstacle")
         gateway.start()
         gateway.get("/v1/users/2/posts?as=1", status=503)
         file.executescript("ALTER TABLE obstacle RENAME TO mark_arrival")

@@ -1,8 +1,6 @@
 """Private accounts and the defences of a thread's author, through the API."""
 
-import contextlib
 import json
-import sqlite3
 import time
 
 import confluent_kafka
@@ -128,17 +126,6 @@ def test_actions_take_effect_after_the_clock_was_set_back(gateway, cluster):
         assert gateway.get(f"/v1/users/72/{name}")[name] == wanted
     send(gateway, "lock", 72)
     gateway.get(f"/v1/posts/{diary}", status=404)
-
-
-def test_all_files_are_sealed_before_a_lock_is_written(gateway, scratch):
-    offer(gateway, "lock", 40)
-    files = list(scratch.glob("**/timeline/user-actions-*.db"))
-    assert len(files) == 3
-    for path in files:
-        # Release 0.4 asks these before it streams a reply, and a post whose author was suspended and is no longer.
-        for query in ("SELECT about FROM stub", "SELECT attachments FROM amend"):
-            with contextlib.closing(sqlite3.connect(path)) as file, pytest.raises(sqlite3.Error, match="column"):
-                file.execute(query)
 
 
 def test_the_rules_hold_below_posts_that_the_timeline_lacks(gateway, consumers):

@@ -70,8 +70,6 @@ def test_restored_views_count_as_not_erased_but_rebuilt_ones_do_not(broker, stac
     if is_erased_by_old_release:
         remove_serials(machine.directory / "platform")
     machine.up()
-    if is_erased_by_old_release:
-        until(oldest_deletion, 120, "the old erasure no longer counts")
     assert oldest_deletion() is not None
     machine.down()
     machine.ok("platform", "--detach", "--erase", "-b", machine.brokers, "--gateway-port", machine.gateway.port)

@@ -6,7 +6,7 @@ import Wire
 
 extension BrokerLogs {
   /// The partitions of `user-actions` with an unacknowledged data loss. Their offsets need not show it, because new
-  /// records reuse those of a lost tail. Empty on Apache Kafka and on brokers before 0.6, which record no losses.
+  /// records reuse those of a lost tail. Empty on Apache Kafka, which records no losses.
   package func partitionsWithReportedLoss(among count: Int32) throws -> [PartitionName] {
     let request = DescribeLogDirsRequest(lossesOf: SocialTopic.userActions.nameInCluster)
     // Every broker has the whole list.

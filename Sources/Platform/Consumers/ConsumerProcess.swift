@@ -88,13 +88,12 @@ public struct ConsumerProcess: Sendable {
     try await views.checkBeforeConsuming(sink, say: say, until: isStopped)
     if isStopped() { return }
     defer { if sink == .timeline { views.recordShutdown() } }
-    if sink == .timeline, instance == 1 { ErasureUpgrade(directory: directory).start(say: say) }
     await DeferredRebuild(sink, in: directory).beginIfOrdered(on: bootstrapServers, say: say)
     let membership = Membership(
       group: sink.fileGroup, instanceID: PlatformIdentity.instanceID(of: sink, instance),
       clientID: platform.clientID(of: sink), counts: counts)
     repeat {
-      try await platform.requireAlone(in: [sink], instance: instance, on: bootstrapServers, say: say, until: isStopped)
+      try await platform.requireAlone(in: [sink], on: bootstrapServers, say: say, until: isStopped)
     } while try await consume(as: membership, mark, training, say: say, until: isStopped) == .mustRejoin
   }
 

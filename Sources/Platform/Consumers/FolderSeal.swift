@@ -18,7 +18,6 @@ struct FolderSeal {
     note = FolderNote(path: path + "-ctime")
   }
 
-  /// 0.5 wrote no seal.
   var isMissing: Bool { Self.times(of: path) == nil }
 
   var isBroken: Bool {

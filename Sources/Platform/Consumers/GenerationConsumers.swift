@@ -171,7 +171,7 @@ final class GenerationConsumers {
       if !generation.isReady { say("building generation \(generation.number) of the results") }
       let membership = ConsumerProcess.Membership(
         group: generation.group, instanceID: SilentMembers.instanceID(of: name),
-        clientID: "streamsocial-\(process.sink.rawValue)@\(name)\(OldConsumers.clientIDSuffix)", counts: counts,
+        clientID: PlatformIdentity.clientID(of: process.sink, on: name), counts: counts,
         generation: generation)
       let stop = Flag()
       let task = Task.detached { [process, mark, training, say, failure] in

@@ -91,7 +91,7 @@ package struct LostViews: Sendable {
   private var isRolledBack: Bool { (try? shutdown.unreached(of: shutdown.stored()).isEmpty) != true }
 
   private func blockReadsOfCopy(say: (String) -> Void) throws(DatabaseError) {
-    // The files of older releases have no seal, and must still open without a cluster.
+    // Files that were never sealed must still open without a cluster.
     guard seal.isBroken && !seal.isMissing || isRolledBack else { return }
     let offsets: TimelineFloor.Offsets = try unknownFloor()
     guard offsets != (try? floor.stored()) else { return }

@@ -27,20 +27,22 @@ public struct PlatformIdentity: Sendable, Equatable {
     name = "\(machine)/\(String(folder.value >> 32, radix: 16))"
   }
 
-  func clientID(of sink: Sink) -> String { "streamsocial-\(sink.rawValue)@\(name)\(OldConsumers.clientIDSuffix)" }
+  /// Gateways of the previous release refuse writes while a consumer's client id lacks the suffix.
+  static func clientID(of sink: Sink, on name: String) -> String { "streamsocial-\(sink.rawValue)@\(name)+v2" }
+
+  func clientID(of sink: Sink) -> String { Self.clientID(of: sink, on: name) }
 
   static func instanceID(of sink: Sink, _ instance: Int) -> String { "\(sink.rawValue)-\(instance)" }
 
   /// Throws if another platform has a living member in one of these groups. Waits until members of one that has just
   /// ended are gone, or until `isStopped`. A group that cannot be asked counts as free.
   public func requireAlone(
-    in sinks: [Sink], instance: Int = 1, on bootstrapServers: String, say: (String) -> Void,
-    until isStopped: () -> Bool = { false }
+    in sinks: [Sink], on bootstrapServers: String, say: (String) -> Void, until isStopped: () -> Bool = { false }
   ) async throws(ConsumerError) {
     var deadline = ContinuousClock.now + Self.longestWait
     var hasSaid = false
     var coordinators: [Sink: Set<Int32>] = [:]
-    while !isStopped(), let (sink, member, coordinator) = await stranger(in: sinks, instance, bootstrapServers) {
+    while !isStopped(), let (sink, member, coordinator) = await stranger(in: sinks, bootstrapServers) {
       // A new coordinator gives every member a new session, also a dead one.
       if coordinators[sink, default: []].insert(coordinator).inserted { deadline = .now + Self.longestWait }
       guard ContinuousClock.now < deadline else {
@@ -53,7 +55,7 @@ public struct PlatformIdentity: Sendable, Equatable {
   }
 
   private func stranger(
-    in sinks: [Sink], _ instance: Int, _ bootstrapServers: String
+    in sinks: [Sink], _ bootstrapServers: String
   ) async -> (Sink, GroupDescription.Member, coordinator: Int32)? {
     let end = ContinuousClock.now + Self.timeout * 2
     guard let admin = try? await Admin.connect(to: bootstrapServers, timeout: Self.timeout, end: end) else {
@@ -62,11 +64,7 @@ public struct PlatformIdentity: Sendable, Equatable {
     for sink in sinks {
       guard let group = try? await admin.members(of: sink.fileGroup, timeout: Self.timeout) else { continue }
       let stranger = group.members.first { member in
-        // Older releases name no platform, so only the wish for the same place shows a conflict.
-        let isRival =
-          member.clientID.hasPrefix("streamsocial-\(sink.rawValue)@")
-          || member.instanceID == Self.instanceID(of: sink, instance)
-        return isRival && member.clientID != clientID(of: sink)
+        member.clientID.hasPrefix("streamsocial-\(sink.rawValue)@") && member.clientID != clientID(of: sink)
       }
       if let stranger { return (sink, stranger, group.coordinator) }
     }

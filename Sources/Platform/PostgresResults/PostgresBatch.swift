@@ -37,8 +37,6 @@ final class PostgresBatch: CommonTables {
   private let insertUnknown: any RowWrite
   private let removals: [any RowWrite]
 
-  /// Whether the last `statements` make an account private.
-  private(set) var hasLock = false
   private var seen = SeenIDs()
   private var gone: Set<UserID> = []
   private var leaving: [UserID] = []
@@ -93,7 +91,6 @@ final class PostgresBatch: CommonTables {
   /// The statements for these records. The clocks and counts of the parts then include the records.
   func statements(for parts: inout [Part], _ connection: PostgresConnection) throws(DatabaseError) -> [PostgresQuery] {
     let findings = parts.map { $0.records.map($0.check.check) }
-    hasLock = findings.joined().contains(where: \.isLock)
     try load(findings.joined().compactMap { if case .event(let change) = $0 { change.event } else { nil } }, connection)
     for place in parts.indices {
       number = Int64(parts[place].number)

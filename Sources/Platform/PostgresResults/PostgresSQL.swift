@@ -33,8 +33,7 @@ enum PostgresSQL {
     while let start = rest.firstIndex(where: isInWord) {
       out += rest[..<start]
       let end = rest[start...].firstIndex { !isInWord($0) } ?? rest.endIndex
-      var word = String(decoding: rest[start..<end], as: UTF8.self)
-      if word == "post_row" || word == "stub_row" || word == "amend_row" { word.removeLast("_row".count) }
+      let word = String(decoding: rest[start..<end], as: UTF8.self)
       rest = rest[end...]
       if word == "INDEXED" || previous == "INDEXED" {
         previous = word == "BY" || word == "INDEXED" ? "INDEXED" : ""

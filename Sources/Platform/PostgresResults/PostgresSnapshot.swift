@@ -18,7 +18,7 @@ public final class PostgresSnapshot: Sendable {
 
   private let generation: PostgresGeneration
   private let cursors: [PartitionName: Int64]
-  /// Whether release 0.3 has begun these results.
+  /// Whether a migration has added tables that lack rows.
   private let isInherited: Bool
   /// The oldest retained half day of the notifications.
   private let retention: Set<String>?
@@ -38,7 +38,7 @@ public final class PostgresSnapshot: Sendable {
   {
     let ready = try store.generations(of: sink).filter(\.isReady)
     guard let generation = ready.last else { return nil }
-    try store.addTables(to: generation)
+    try store.migrate(generation)
     isInherited = try store.pool.with { server throws(DatabaseError) in
       try server.run("SELECT 1 WHERE to_regclass($1::text) IS NOT NULL", "\(generation.schema).inherited".parameter)
         .count == 1

@@ -35,7 +35,6 @@ extension PostgresStore {
         }
       }
       try server.execute("UPDATE \(catalog).generation SET ready = clock_timestamp() WHERE \(new.condition)")
-      try hideReadiness(server)
     }
   }
 

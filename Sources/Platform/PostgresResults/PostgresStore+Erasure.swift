@@ -25,6 +25,7 @@ extension PostgresStore {
     server.timeoutMilliseconds = .max
     try server.execute(PostgresSQL.erasureSettings + "; RESET enable_seqscan; RESET enable_hashjoin")
     try eachGeneration(of: nil, server) { generation, server throws(DatabaseError) in
+      try migrate(generation)
       try Self.changeRows(of: generation, cleaning, server)
       for (table, _) in try Self.tables(server) { try Self.renewSamples(of: table, server) }
     }
@@ -109,17 +110,7 @@ extension PostgresStore {
       }
     }
     if generation.sink == .timeline { changes += try removalOfEvidence(cleaning, server) }
-    if generation.sink == .analytics {
-      // `tag_use` has the tags of posts that have arrived since the log was read.
-      let unused = "hour <= \(cleaning.lastHour) AND NOT EXISTS (SELECT 1 FROM tag_use u WHERE u.tag = h.tag)"
-      try server.transaction { () throws(DatabaseError) in
-        try server.scan(PostgresSQL.dialect("SELECT hour, tag FROM tag_hour h WHERE \(unused)", schema: generation.schema)) { row in
-          guard !cleaning.isLiving(row.text(1)) else { return }
-          let parameters = [row.integer(0).parameter, row.text(1).parameter]
-          changes.append(PostgresQuery("DELETE FROM tag_hour WHERE hour = $1::bigint AND tag = $2::text", parameters))
-        }
-      }
-    }
+    if generation.sink == .analytics { changes.append(RetiredTable.removal) }
     // With the turn, it cannot wait in a circle with a consumer. An even number keeps each pair in one transaction.
     let asides = changes.prefix(cleaning.horizons.count)
     let rest = changes.dropFirst(cleaning.horizons.count)
@@ -131,7 +122,6 @@ extension PostgresStore {
   private static func removalOfEvidence(_ cleaning: ResultCleaning, _ server: PostgresConnection) throws(DatabaseError)
     -> [PostgresQuery]
   {
-    guard try server.run("SELECT 1 WHERE to_regclass('evidence') IS NOT NULL").count == 1 else { return [] }
     let rounds = Rounds()
     let delete = rounds.prepare(
       columns: "user bytea, id uuid", "DELETE FROM evidence e USING given g WHERE e.user = g.user AND e.id = g.id")

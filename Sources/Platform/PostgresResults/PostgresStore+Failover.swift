@@ -45,10 +45,6 @@ extension PostgresStore {
     return (try? result.get()) != nil
   }
 
-  package func canReachPrimary() -> Bool {
-    (try? pool.with(primary: true) { server throws(DatabaseError) in try server.execute("SELECT 1") }) != nil
-  }
-
   /// The result is cached per connection, because an address can lead to another server at any time.
   func rejectIfStale(_ server: PostgresConnection) throws(DatabaseError) {
     guard let floor = failover.withLock({ $0.floor }) else { return }

@@ -25,7 +25,10 @@ public struct PostgresGeneration: Sendable, Equatable {
 }
 
 extension Sink {
-  fileprivate var postgresSchema: String { postgresTables + (self == .searchIndex ? PostgresSearch.schema : "") }
+  fileprivate var postgresSchema: String {
+    postgresTables + (self == .searchIndex ? PostgresSearch.schema : self == .analytics ? RetiredTable.schema : "")
+  }
+
   fileprivate var spelling: Int64 { self == .searchIndex ? Spelling.rank : 0 }
 }
 
@@ -80,7 +83,7 @@ extension PostgresStore {
   func generations(of wanted: Sink?, _ server: PostgresConnection) throws(DatabaseError) -> [PostgresGeneration] {
     try server.run(
       """
-      SELECT sink, number, \(Seal.plainVersion), spelling, \(Seal.readyTime) IS NOT NULL, id,
+      SELECT sink, number, \(SealedGeneration.plainVersion), spelling, \(SealedGeneration.readyTime) IS NOT NULL, id,
         partitions[1], partitions[2], partitions[3]
       FROM \(catalog).generation, \(catalog).platform ORDER BY number
       """
@@ -165,22 +168,11 @@ extension PostgresStore {
       """
       CREATE SCHEMA \(name); SET LOCAL search_path = \(name); SET LOCAL lock_timeout = '8s';
       \(PostgresSQL.dialect(PostgresWriter.schema + PostgresBatch.schema + sink.postgresSchema))
+      \(Self.markCurrent(name))
       INSERT INTO cursor(partition) VALUES \(partitions.joined(separator: ", "));
       INSERT INTO \(catalog).generation VALUES ('\(sink.rawValue)', \(number), \(sink.version), \(sink.spelling))
       """)
     for unfinished in all where !unfinished.isReady { try drop(unfinished, server) }
-  }
-
-  /// Logical replication refuses to change a table without a key or a replica identity. Earlier releases made two.
-  func addReplicaIdentities(to generation: PostgresGeneration, _ server: PostgresConnection) throws(DatabaseError) {
-    try server.transaction { () throws(DatabaseError) in
-      for table in ["turn", "seen"].map({ "\(generation.schema).\($0)" }) {
-        let sql = "SELECT FROM pg_class WHERE oid = to_regclass($1::text) AND relreplident = 'd'"
-        guard try server.run(sql, table.parameter).count == 1 else { continue }
-        // Readers queue behind a change that waits.
-        try server.define("SET LOCAL lock_timeout = '500ms'; ALTER TABLE \(table) REPLICA IDENTITY FULL")
-      }
-    }
   }
 
   /// False if somebody has dropped them.

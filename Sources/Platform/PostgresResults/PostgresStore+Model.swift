@@ -3,7 +3,7 @@ import Postgres
 import Sinks
 import Social
 
-/// The model for recommendations. The first training adds the table `ranking`, which release 0.4 did not have.
+/// The model for recommendations. The first training adds the table `ranking`.
 extension PostgresStore {
   package func modelVersion() throws(DatabaseError) -> Int64? {
     try pool.with { server throws(DatabaseError) -> Int64? in

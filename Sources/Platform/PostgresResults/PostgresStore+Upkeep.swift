@@ -6,7 +6,7 @@ import Social
 /// A gateway or a consumer that uses the database.
 public struct PlatformMember: Sendable, Equatable {
   public static let gateway = "gateway"
-  /// Releases up to 0.5 report at most 5.
+  /// Gateways of the previous release refuse writes while a consumer reports less.
   fileprivate static let version: Int64 = 6
 
   /// `gateway`, or a sink.
@@ -16,8 +16,6 @@ public struct PlatformMember: Sendable, Equatable {
   public var errors: SinkErrors
   /// The time since it last reported.
   public var silentMilliseconds: Int64
-  /// Whether it runs release 0.5 or older.
-  package var isOld: Bool = false
 
   public var isSilent: Bool { silentMilliseconds > 5000 }
 }
@@ -51,14 +49,14 @@ extension PostgresStore {
     try pool.with { server throws(DatabaseError) in
       try server.run(
         """
-        SELECT part, name, errors, trouble, (1000 * extract(epoch FROM now() - seen))::bigint, version::bigint
+        SELECT part, name, errors, trouble, (1000 * extract(epoch FROM now() - seen))::bigint
         FROM \(catalog).member WHERE seen > now() - interval '1h' ORDER BY part, name LIMIT 500
         """)
     }.all { row in
       PlatformMember(
         part: row.text(0), name: row.text(1),
         errors: SinkErrors(count: Int(row.integer(2)), present: row.optionalText(3)),
-        silentMilliseconds: max(0, row.integer(4)), isOld: row.integer(5) < PlatformMember.version)
+        silentMilliseconds: max(0, row.integer(4)))
     }
   }
 
@@ -103,7 +101,7 @@ extension PostgresStore {
         let unused = try server.run(
           """
           SELECT FROM \(catalog).generation WHERE \(old.condition)
-            AND EXISTS (SELECT FROM \(catalog).generation WHERE \(newest.condition) AND \(Seal.readyTime) < now() - interval '3s')
+            AND EXISTS (SELECT FROM \(catalog).generation WHERE \(newest.condition) AND \(SealedGeneration.readyTime) < now() - interval '3s')
             AND NOT EXISTS (SELECT FROM \(catalog).member
               WHERE version = \(old.version) AND version < \(newest.version) AND seen > now() - interval '30s')
           """)

@@ -53,7 +53,7 @@ public final class PostgresStore: Sendable, CustomStringConvertible {
     let found = try generations()
     let ready = found.filter(\.isReady)
     guard found != last?.all else { return ready }
-    for generation in ready { try addTables(to: generation) }
+    for generation in ready { try migrate(generation) }
     let isWhole = Set(ready.map(\.sink)).count == Sink.allCases.count
     known.withLock { $0 = isWhole ? KnownGenerations(all: found, epoch: epoch, askedAt: now, checkedAt: .now) : nil }
     return ready

@@ -52,7 +52,6 @@ public final class PostgresWriter: ResultWriter {
   private var ahead: [PartitionName: Int64] = [:]
   /// Whether the last write waited in vain for a lock. No record is to blame for that.
   private var wasLockedOut = false
-  private var hasIdentities = false
   /// The number of records that were written, and that at which the statements are planned again.
   private var (written, plannedUntil) = (0, 0)
   public var compactedTopics: Set<SocialTopic> = []
@@ -72,10 +71,12 @@ public final class PostgresWriter: ResultWriter {
 
   private func connection() throws(DatabaseError) -> PostgresConnection {
     if let open, !open.isLost { return open }
-    try store.addTables(to: generation)
+    try store.migrate(generation)
     if retention != nil {
-      try store.upgrade(generation, unlessItHas: NotificationRetention.indexName) { server throws(DatabaseError) in
-        try server.define(PostgresSQL.dialect(NotificationRetention.index))
+      try store.alter(generation) { tables throws(DatabaseError) in
+        try !tables.has(NotificationRetention.indexName)
+      } by: { tables throws(DatabaseError) in
+        try tables.define(NotificationRetention.index)
       }
     }
     let connection = try store.pool.connect(primary: true, name: sessionName)
@@ -120,7 +121,7 @@ public final class PostgresWriter: ResultWriter {
   }
 
   private func take(_ logs: [PartitionName: Range<Int64>]) throws(DatabaseError) -> [PartitionName: DatabaseError] {
-    // The owners of release 0.5 are positive.
+    // The previous release would turn kept followers into requests after a positive owner.
     let (connection, owner) = (try connection(), -Int64.random(in: 1 ... .max))
     // A writer that was frozen while it sent its transaction would keep the turn.
     try connection.run(
@@ -129,8 +130,6 @@ public final class PostgresWriter: ResultWriter {
       WHERE datname = current_database() AND usename = current_user AND application_name = $1::text
         AND xact_start IS NOT NULL AND wait_event = 'ClientRead' AND query_start < now() - interval '2s'
       """, sessionName.parameter)
-    // A backup may lock the tables for long. Without a publication that is no obstacle, and with one the claim is repeated.
-    hasIdentities = hasIdentities || (try? store.addReplicaIdentities(to: generation, connection)) != nil
     let columns = [
       logs.map { Int64(numbers.number(of: $0.key)) }, logs.map(\.value.lowerBound), logs.map(\.value.upperBound),
     ]
@@ -144,16 +143,8 @@ public final class PostgresWriter: ResultWriter {
       FROM unnest($1::bigint[], $2::bigint[], $3::bigint[]) AS g(partition, start, stop) WHERE c.partition = g.partition
       RETURNING c.partition, c.next, c.tail, c.clock, c.asides, c.tries, c.stopped, c.next > g.stop
       """, columns.map { PostgresArray($0).bytes } + [owner.parameter, Int64(wasLockedOut ? 0 : 1).parameter])
-    var queries = [Self.takeTurn, update, PostgresQuery("SELECT partition, \"offset\" FROM skip")]
-    let timeout = connection.timeoutMilliseconds
-    defer { connection.timeoutMilliseconds = timeout }
-    let oldOwners = "SELECT 1 FROM cursor WHERE owner > 0 AND partition = ANY($1::bigint[])"
-    if generation.sink == .timeline, try connection.run(oldOwners, PostgresArray(columns[0]).bytes).count > 0 {
-      // It reads the deletions of all private accounts.
-      connection.timeoutMilliseconds = .max
-      queries += TimelineUpgrade.afterOldWriter.map { PostgresQuery(PostgresSQL.dialect($0)) }
-    }
-    let answers = try connection.commit(queries)
+    let skips = PostgresQuery("SELECT partition, \"offset\" FROM skip")
+    let answers = try connection.commit([Self.takeTurn, update, skips])
     let skipped = Dictionary(answers[2].all { ($0.integer(0), Set([$0.integer(1)])) }) { $0.union($1) }
     var failures: [PartitionName: DatabaseError] = [:]
     try answers[1].eachRow { row throws(DatabaseError) in
@@ -296,7 +287,6 @@ public final class PostgresWriter: ResultWriter {
       try sweep.run(after: parts.map(\.records).joined())
       results += rounds.take()
     }
-    if batch.hasLock { try store.seal() }
     let cursors = ParameterArrays(Array(repeating: .bigint, count: 8))
     var after: [Claim] = []
     for part in parts {

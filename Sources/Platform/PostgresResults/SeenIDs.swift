@@ -10,8 +10,7 @@ import Social
 /// with its partition, and a batch reads the rows for the times of its events. An event whose id is not from the moment
 /// of its arrival gets a row alone, or clients could make one tenth of a second grow without end.
 ///
-/// An id's digest follows it as a further entry, with a partition that does not exist. So consumers of earlier
-/// releases can share the table during an upgrade.
+/// An id's digest follows it as a further entry, with a partition that does not exist. Migrated rows have none.
 struct SeenIDs {
   struct Entry: Hashable {
     var id: EventID

@@ -8,7 +8,7 @@ struct ErasureSerial {
 
   private var number: Int32
 
-  /// Zero without an erasure, and after one by release 0.5.
+  /// Zero if the note is empty, or has no number.
   init(inNote note: [UInt8]) { number = Int32(clamping: Self.parse(note)?[Self.member]?.integer ?? 0) }
 
   var isZero: Bool { number == 0 }

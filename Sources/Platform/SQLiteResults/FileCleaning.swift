@@ -24,12 +24,11 @@ package struct FileCleaning {
     for sink in Sink.allCases {
       try eachFile(of: sink) { partition, connection throws(DatabaseError) in
         guard let horizon = cleaning.horizons[partition], try Cursor.read(connection) != nil else { return }
-        try Migration.run(on: connection, sink, partition, SinkDirectory(directory, sink))
+        try FileMigration.run(on: connection, partition, SinkDirectory(directory, sink))
         try connection.transaction { () throws(DatabaseError) in
           try connection.execute("UPDATE aside SET value = x'' WHERE offset < \(horizon)")
           if sink == .timeline { try Self.hideHandles(connection) }
           if sink == .timeline { try Self.removeEvidence(connection, cleaning) }
-          if sink == .analytics { try Self.removeTags(connection, cleaning) }
           // The index keeps the terms of deleted posts, even after `optimize` if it has only one segment.
           if sink == .searchIndex { try connection.execute("INSERT INTO search(search) VALUES ('rebuild')") }
         }
@@ -63,11 +62,12 @@ package struct FileCleaning {
 
   private var notePath: String { directory + "/erased.json" }
 
-  /// Empty if a file has missed that erasure, because it was restored from an older copy.
+  /// Empty if a file has missed that erasure, because it was restored from an older copy, and if the note has no
+  /// serial number to tell that by.
   package func lastCleaning() throws(DatabaseError) -> [UInt8] {
     let note: [UInt8] = try storedNote()
     let serial = ErasureSerial(inNote: note)
-    if serial.isZero { return note }
+    if serial.isZero { return [] }
     for sink in Sink.allCases {
       var isClean: Bool = true
       try eachFile(of: sink, .read) { _, connection throws(DatabaseError) in
@@ -140,24 +140,10 @@ package struct FileCleaning {
   }
 
   private static func removeEvidence(_ connection: Connection, _ cleaning: ResultCleaning) throws(DatabaseError) {
-    guard try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'evidence'") == 1 else { return }
     let reports: [PostID] = try connection.prepare("SELECT user, id FROM evidence").all { $0.entry(0) }
     let delete = try connection.prepare("DELETE FROM evidence WHERE user = ? AND id = ?")
     for report in reports where cleaning.hasLostEvidence(report) {
       delete.bind(keyOf: report)
-      try delete.run()
-    }
-  }
-
-  /// `tag_use` has the tags of posts that have arrived since the log was read.
-  private static func removeTags(_ connection: Connection, _ cleaning: ResultCleaning) throws(DatabaseError) {
-    let unused =
-      "SELECT hour, tag FROM tag_hour WHERE hour <= \(cleaning.lastHour) AND tag NOT IN (SELECT tag FROM tag_use)"
-    let rows = try connection.prepare(unused).all { cleaning.isLiving($0.text(1)) ? nil : ($0.integer(0), $0.text(1)) }
-    let delete = try connection.prepare("DELETE FROM tag_hour WHERE hour = ? AND tag = ?")
-    for (hour, tag) in rows {
-      delete.bind(1, hour)
-      delete.bind(2, tag)
       try delete.run()
     }
   }

@@ -99,16 +99,6 @@ package final class FileStore: ResultStore {
     try PartitionFile.rebuild(sink, in: directory).count
   }
 
-  package func seal() throws(DatabaseError) {
-    let folder = SinkDirectory(directory, .timeline)
-    for (partition, generations) in try folder.generations() {
-      for generation in generations {
-        let file = try Connection(path: folder.file(partition, generation: generation), .update)
-        try file.transaction { () throws(DatabaseError) in try FileSeal.apply(to: file, of: .timeline) }
-      }
-    }
-  }
-
   package func skip(_ sink: Sink, _ partition: PartitionName) throws(DatabaseError) -> Int64? {
     if try SinkDirectory(directory, sink).generations(of: partition).isEmpty { return nil }
     return try PartitionFile.skip(sink, partition, in: directory)
@@ -139,7 +129,7 @@ package final class FileStore: ResultStore {
     do throws(DatabaseError) {
       let connection = try Connection(path: modelPath, .read)
       try connection.execute("BEGIN")
-      // The first training has not stored its model yet, or was that of an earlier release.
+      // The first training has not stored its model yet, or an erasure has removed it.
       if try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'ranking'") == 0 { return nil }
       return try body(connection)
     } catch {
@@ -165,17 +155,13 @@ package final class FileStore: ResultStore {
     // a power loss damages it, the first training after the start replaces it.
     try connection.execute("PRAGMA synchronous = OFF; PRAGMA journal_mode = WAL; PRAGMA secure_delete = ON")
     try connection.transaction { () throws(DatabaseError) in
-      // The table of the first release has room only for users with numbers.
-      let isOld =
-        try connection.integer("SELECT count(*) FROM pragma_table_info('author') WHERE pk AND type <> ''") == 1
       // With this index, reading all authors does not visit a page for each.
       try connection.execute(
         """
-        \(isOld ? "DROP TABLE author;" : "")
-        CREATE TABLE IF NOT EXISTS author(user PRIMARY KEY, place INTEGER NOT NULL, weights BLOB NOT NULL);
-        CREATE INDEX IF NOT EXISTS author_place ON author(place, user);
+        DROP TABLE IF EXISTS author;
+        CREATE TABLE author(user PRIMARY KEY, place INTEGER NOT NULL, weights BLOB NOT NULL);
+        CREATE INDEX author_place ON author(place, user);
         CREATE TABLE IF NOT EXISTS ranking(version INTEGER NOT NULL, content BLOB NOT NULL);
-        DELETE FROM author;
         DELETE FROM ranking
         """)
       let insertRanking = try connection.prepare("INSERT INTO ranking VALUES (random(), ?)")

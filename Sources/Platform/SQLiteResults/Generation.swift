@@ -73,8 +73,7 @@ struct Generation {
     let refusal = DatabaseError(code: 1, message: LogGap.refusal, context: folder.path)
     if mayHaveGap, numbers.isEmpty { throw refusal }
     let connection = try open(folder.file(partition, generation: number), partitions: counts[partition.topic])
-    try Migration.run(on: connection, sink, partition, folder)
-    try Migration.addTables(connection)
+    try FileMigration.run(on: connection, partition, folder)
     let cursor = try connection.transaction { () throws(DatabaseError) in
       // The former owner may have written since the log's end was asked. A rebuild up to that end would undo its writes.
       if let found = try Cursor.read(connection), max(found.next, found.target) > log.upperBound {
@@ -118,11 +117,6 @@ struct Generation {
     if let found = try Cursor.read(connection) {
       guard found.isPossible else { throw .damaged("the table cursor of \(connection.path)") }
       cursor = found
-      if sink == .timeline, found.epoch % Cursor.epochStep != 0,
-        try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'arrival'") == 1
-      {
-        for statement in TimelineUpgrade.afterOldWriter { try connection.execute(statement) }
-      }
       cursor.epoch += 1
       // Retention can delete the record before `next`. Then nothing is left to compare the file with, and a rebuild
       // would lose results. So continue with the first record that is left.
@@ -135,6 +129,7 @@ struct Generation {
     } else {
       try connection.execute(Cursor.schema + PartitionTables.schema + sink.schema)
       try connection.execute("PRAGMA user_version = \(sink.version)")
+      try FileMigration.markCurrent(connection)
       // If the note is unreadable, the file counts as not erased.
       try ErasureSerial(inNote: (try? FileCleaning(folder.directory).storedNote()) ?? []).stamp(connection)
       // Readers must not use it before it has caught up. Otherwise deleted posts would reappear for a while.

@@ -2,8 +2,8 @@ import Database
 import Sinks
 
 extension PartitionContents {
-  /// Tables that are not results: recent ids, the offset, and the version of the search terms.
-  private static let uncompared: Set<String> = ["cursor", "seen", "spelling"]
+  /// Tables that are not results: recent ids, the offset, and the versions of the tables and the search terms.
+  private static let uncompared: Set<String> = ["cursor", "seen", "migration", "spelling"]
 
   /// The results that readers see now. Nil if there are none yet. SQLite also compares the search index with its table.
   /// During this check, the partition's consumer must wait.

@@ -44,8 +44,7 @@ final class PartitionTables: CommonTables {
     insertAside = try connection.prepare("INSERT OR REPLACE INTO aside VALUES (?, ?, ?, ?)")
     findEnd = try connection.prepare("SELECT stamp FROM ended WHERE user = ? AND kind = ? AND target = ?")
     insertEnd = try connection.prepare("INSERT OR REPLACE INTO ended VALUES (?, ?, ?, ?)")
-    findAmendment = try connection.prepare(
-      FileSeal.expanding("SELECT stamp, text, attachments FROM amend_row WHERE user = ? AND id = ?"))
+    findAmendment = try connection.prepare("SELECT stamp, text, attachments FROM amend WHERE user = ? AND id = ?")
     insertAmendment = try connection.prepare("INSERT OR REPLACE INTO amend VALUES (?, ?, ?, ?, ?)")
     if flaw("a new owner forgets which events were applied") { try connection.execute("DELETE FROM seen") }
     try load(cursor)
@@ -67,7 +66,6 @@ final class PartitionTables: CommonTables {
     clock.see(LogClock.possible(record.timestamp))
     if clock.milliseconds / 60_000 > lastMinute { try expire() }
     let finding = check.check(record)
-    if finding.isLock { try FileSeal.apply(to: connection, of: check.sink) }
     hasRestriction = hasRestriction || finding.isRestriction
     try apply(finding, of: record, to: check.sink, tables)
   }
@@ -167,7 +165,7 @@ extension Sink {
 
   func tables(_ connection: Connection) throws(DatabaseError) -> any SinkTables {
     try tables { sql throws(DatabaseError) in
-      try connection.prepare(FileSeal.expanding(sql.sqlite))
+      try connection.prepare(sql.sqlite)
     } search: { () throws(DatabaseError) in
       try SearchFile(connection)
     }

@@ -34,11 +34,8 @@ final class ResultFile {
 
   /// Migrates the tables of an earlier release. Call it before the first query.
   func prepare(in folder: SinkDirectory) throws(DatabaseError) {
-    if try Migration.isNeeded(connection) {
-      // The consumer may be dead, or wait for its cluster.
-      try Migration.run(on: Connection(path: connection.path, .update), folder.sink, partition, folder)
-    }
-    try Migration.addTables(connection)
+    // The consumer may be dead, or wait for its cluster.
+    try FileMigration.run(on: connection, partition, folder)
     if folder.sink == .searchIndex { try connection.execute(FileSearch.vocabulary) }
     try connection.execute("PRAGMA cache_size = -\(Self.cacheKilobytes(partitions))")
   }
@@ -65,7 +62,7 @@ final class ResultFile {
   private func compiled(_ sql: String) throws(DatabaseError) -> Statement {
     let key = StatementKey(sql: sql)
     if let statement = statements[key] { return statement }
-    let statement = try connection.prepare(FileSeal.expanding(sql))
+    let statement = try connection.prepare(sql)
     statements[key] = statement
     return statement
   }

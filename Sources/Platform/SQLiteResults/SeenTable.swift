@@ -18,19 +18,9 @@ struct SeenTable {
 
   init(_ connection: Connection) throws(DatabaseError) {
     self.connection = connection
-    try Self.addDigests(connection)
     let rows = repeatElement("(?, ?)", count: Self.idsOfAStatement).joined(separator: ", ")
     insertOne = try connection.prepare("INSERT OR IGNORE INTO seen VALUES (?, ?)")
     insertMany = try connection.prepare("INSERT OR IGNORE INTO seen VALUES \(rows)")
-  }
-
-  /// Adds the column that the files of earlier releases lack.
-  private static func addDigests(_ connection: Connection) throws(DatabaseError) {
-    let columns = "SELECT count(*) FROM pragma_table_info('seen')"
-    guard try connection.integer(columns) == 1 else { return }
-    try connection.transaction { () throws(DatabaseError) in
-      if try connection.integer(columns) == 1 { try connection.execute("ALTER TABLE seen ADD COLUMN digest BLOB") }
-    }
   }
 
   /// Must be called at the start, and after a transaction was rolled back.
@@ -78,9 +68,8 @@ struct SeenTable {
 extension FileRows {
   func firstDigests(forIDsOf events: [Event]) throws(DatabaseError) -> [EventDigest?] {
     var digests = [EventDigest?](repeating: nil, count: events.count)
-    // The null stands in for the column that an older file lacks until a consumer claims it.
-    try lookUp("SELECT *, NULL FROM seen WHERE id = ?2", events.map { [$0.user, $0.id] }, isOwn: true) { place, row in
-      if row.bytes(1).count == 16 { digests[place] = EventDigest(stored: row.bytes(1), at: 0) }
+    try lookUp("SELECT digest FROM seen WHERE id = ?2", events.map { [$0.user, $0.id] }, isOwn: true) { place, row in
+      if row.bytes(0).count == 16 { digests[place] = EventDigest(stored: row.bytes(0), at: 0) }
     }
     return digests
   }

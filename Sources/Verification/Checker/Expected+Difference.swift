@@ -27,7 +27,7 @@ extension Expected {
     excuseRelease5(wanted: &wanted, found: &found)
     excuseModeration(wanted: &wanted, found: &found)
     found["skip"] = nil
-    // Release 0.3 has begun these results, and did not write these rows.
+    // Migrated results may lack these rows.
     if found.removeValue(forKey: "inherited") != nil {
       for table in ["barrier", "stub", "unshared", "word", "former"] {
         wanted[table]?.formIntersection(found[table] ?? [])
@@ -57,11 +57,11 @@ extension Expected {
         wanted[table] = rows.filter { shard.hashes.contains(Shard.hash(ofRow: $0, in: table)) }
       }
     }
-    return Self.difference(wanted, found: found, clock: clock, erasedUntil: erasedUntil)
+    return Self.difference(wanted, found: found, clock: clock)
   }
 
-  /// A late mention has a second row, with `late ` before its key, which must not outlast it. Release 0.5 stored none.
-  /// `ExpectedAnswers` notices if we lose one.
+  /// A late mention has a second row, with `late ` before its key, which must not outlast it. Migrated results
+  /// may lack it. `ExpectedAnswers` notices if we lose one.
   private static func withoutLateMentions(_ rows: Set<String>, of expected: Set<String>) -> Set<String> {
     let names: Set<[UInt8]> = Set(expected.map { Array($0.utf8.dropLast(32)) })
     return rows.filter { row in
@@ -97,20 +97,13 @@ extension Expected {
       })
   }
 
-  static func difference(
-    _ wanted: [String: Set<String>], found: [String: Set<String>], clock: Int64, erasedUntil: Int64?
-  )
-    -> String?
-  {
+  static func difference(_ wanted: [String: Set<String>], found: [String: Set<String>], clock: Int64) -> String? {
     let oldestSlot = found["retention"]?.first.flatMap { Int64($0) }
     for table in Set(wanted.keys).union(found.keys).sorted() where table != "retention" {
       guard let rows = found[table] else { return "\(table): the table is missing" }
       guard let expected = wanted[table] else { return "\(table): the checker does not know this table" }
       // Rows that are about to expire may already be missing.
-      var oldest = Self.expiry(of: table, clock: clock)
-      if table == "tag_hour", let erasedUntil, let time = oldest?.time {
-        oldest?.time = max(time, (erasedUntil + 600_000) / 3_600_000)
-      }
+      let oldest = Self.expiry(of: table, clock: clock)
       let isKept = { (row: String) -> Bool in
         if let oldestSlot, let slot = slot(of: row, in: table) { return slot >= oldestSlot }
         guard let oldest else { return true }
@@ -136,11 +129,9 @@ extension Expected {
     }
   }
 
-  /// The stamp of a post's attachments, which release 0.3 did not store. `ExpectedAnswers` notices if we lose one.
-  /// Likewise, release 0.5 stores no brief delays during a downgrade.
+  /// The stamp of a post's attachments, which migrated results may lack. `ExpectedAnswers` notices if we lose one.
   private static func isNewer(_ row: String, in table: String) -> Bool {
-    if table == "arrival" { return row.split(separator: "|").dropLast().suffix(2).joined(separator: "|") == "2|NULL" }
-    return table == "ended" && row.split(separator: "|").dropLast(2).last == "7"
+    table == "ended" && row.split(separator: "|").dropLast(2).last == "7"
   }
 
   private static func columns(_ row: String, _ numbers: ClosedRange<Int>) -> String {
@@ -151,10 +142,10 @@ extension Expected {
   private static func expiry(of table: String, clock: Int64) -> (isLast: Bool, time: Int64)? {
     let week: Int64 = 7 * 86_400_000
     return switch table {
-    // Release 0.5 kept them for two hours only.
+    // Migrated results may have them for two hours only.
     case "tag_use": (false, (clock - 7_200_000) / 60_000)
     case "amount": (false, (clock - week) / 60_000)
-    case "tag_hour", "views": (false, (clock - week) / 3_600_000)
+    case "views": (false, (clock - week) / 3_600_000)
     case "active": (true, (clock - week) / 86_400_000)
     case "crowd": (false, (clock - week) / 86_400_000)
     default: nil

@@ -133,17 +133,11 @@ extension Expected {
       let (id, minute) = (post.suffix(32), CheckedEvent.time(of: post.suffix(32)) / 60_000)
       uses.formUnion(grammar.tags(last.text).prefix(10).map { "\(minute)|\($0.key)|\(last.user)|\(id)|\($0.shown)" })
     }
-    // These counts stay when a post or an account is deleted.
-    let all = Outcomes(events)
-    let everUsed = events.filter { $0.type == "post" || $0.type == "comment" }.flatMap { event in
-      grammar.tags(all.firstText(of: event) ?? "").prefix(10).map { "\(event.time / 3_600_000)|\($0.key)" }
-    }
     return [
       "amount": Self.counted(counted.map { "\($0.time / 60_000)|\($0.countedType)" }),
       "active": Set(days.joined().map { "\($0.key)|\($0.value)" }),
       "crowd": Self.counted(days.joined().map { "\($0.value)" }),
       "tag_use": uses,
-      "tag_hour": Self.counted(everUsed),
       "views": Self.counted(counted.filter { $0.type == "view" }.map { "\($0.time / 3_600_000)|\($0.about)" }),
     ]
   }

@@ -45,8 +45,6 @@ public struct Expected {
   /// Types that are not in the catalogue, with their number of events.
   public private(set) var unknown: [String: Int] = [:]
 
-  /// The time of the last erasure. Until then, the counts of tags may or may not include those of erased texts.
-  public var erasedUntil: Int64?
   /// Limits `compare` to one shard. Events of other shards then only suppress later ones with their ids.
   package var shard: Shard?
 

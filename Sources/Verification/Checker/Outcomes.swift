@@ -77,12 +77,6 @@ struct Outcomes {
     return (last.text, last.stamp, amendment.attachments ?? event.attachments)
   }
 
-  /// The text that a post or comment had when it arrived. Nil if it was already deleted.
-  func firstText(of event: CheckedEvent) -> String? {
-    if amendments[event.post]?.deletion ?? .max < event.offset { return nil }
-    return amendments[event.post]?.edits.last { $0.offset < event.offset }?.text ?? event.text
-  }
-
   var endedRows: Set<String> { Set(ends.map { "\($0.key.user)|\($0.key.kind)|\($0.key.target)|\($0.value.0)" }) }
 
   /// The rows of `ended` with the stamps of the newest attachments.

@@ -19,7 +19,7 @@ package struct Shard: Sendable {
     switch table {
     case "aside", "unknown": return 0
     case "doc", "tag_use": column = 2
-    case "views", "tag_hour": column = 1
+    case "views": column = 1
     default: column = 0
     }
     var rest = row.utf8[...]

@@ -1,7 +1,7 @@
 /// Adds the counts that `Expected` computes for each partition of a sink.
 public struct SharedCounts: Sendable {
   /// The last column of each is the count. In `notice`, the newest id follows it.
-  package static let tables: Set<String> = ["tally", "notice", "amount", "crowd", "tag_hour", "views"]
+  package static let tables: Set<String> = ["tally", "notice", "amount", "crowd", "views"]
 
   private var sums: [String: [[UInt8]: (count: Int, newest: String?)]] = [:]
 
@@ -22,13 +22,13 @@ public struct SharedCounts: Sendable {
   }
 
   /// The first difference from these tables. Nil if there is none.
-  public func difference(from tables: [String: Set<String>], clock: Int64, erasedUntil: Int64? = nil) -> String? {
+  public func difference(from tables: [String: Set<String>], clock: Int64) -> String? {
     let wanted = sums.mapValues { rows in
       Set(
         rows.map {
           "\(String(decoding: $0.key, as: UTF8.self))|\($0.value.count)" + ($0.value.newest.map { "|" + $0 } ?? "")
         })
     }
-    return Expected.difference(wanted, found: tables, clock: clock, erasedUntil: erasedUntil)
+    return Expected.difference(wanted, found: tables, clock: clock)
   }
 }

@@ -28,10 +28,7 @@ final class PartitionCheck {
   private var failure: DatabaseError?
 
   /// `sharedCounts` is nil if each partition stores its own counts.
-  init(
-    _ partition: PartitionName, _ partitions: PartitionCounts, log: Range<Int64>, sharedCounts: CountCheck?,
-    erasedUntil: Int64?
-  ) throws {
+  init(_ partition: PartitionName, _ partitions: PartitionCounts, log: Range<Int64>, sharedCounts: CountCheck?) throws {
     self.partition = partition
     self.log = log
     shards = Shard.all(for: log.count, size: Self.recordsPerShard)
@@ -42,7 +39,6 @@ final class PartitionCheck {
     emptyFold = Expected(
       topic: partition.topic.name, partition: partition.partition, partitions: partitions[partition.topic],
       grammar: .platform)
-    emptyFold.erasedUntil = erasedUntil
   }
 
   /// Receives the rows of the contents for `add`.
@@ -94,8 +90,7 @@ final class PartitionCheck {
     }
     for (sink, contents) in checked where !sharesCounts && findings[sink]?.difference == nil {
       let tables = contents.tables.filter { SharedCounts.tables.contains($0.key) || $0.key == "retention" }
-      findings[sink]?.difference = try counts.difference(
-        of: sink, unspilled: tables, clock: contents.clock, erasedUntil: emptyFold.erasedUntil)
+      findings[sink]?.difference = try counts.difference(of: sink, unspilled: tables, clock: contents.clock)
     }
     // Only markers and records of open or aborted transactions follow.
     for (sink, finding) in findings where finding.isChecked && finding.next > lastRecord { findings[sink]?.missing = 0 }

@@ -81,7 +81,7 @@ public struct ResultsCheck: Sendable {
   ) async throws -> [Finding] {
     let partitions = PartitionNumbers(counts).names
     let present = try await ranges(of: partitions)
-    let (logs, erasedUntil) = try await withHistories(present)
+    let (logs, hasHistory) = try await withHistories(present)
     var snapshots: [Sink: PostgresSnapshot] = [:]
     let sums = try CountCheck()
     if let store = results.database {
@@ -92,7 +92,7 @@ public struct ResultsCheck: Sendable {
       var rest = Self.groups(partitions, logs)[...]
       func startNext() {
         guard let some = rest.popFirst() else { return }
-        group.addTask { try await WorkerThread.run { try check(some, counts, logs, snapshots, sums, erasedUntil) } }
+        group.addTask { try await WorkerThread.run { try check(some, counts, logs, snapshots, sums, hasHistory) } }
       }
       for _ in 0..<2 { startNext() }
       var done = 0
@@ -107,7 +107,7 @@ public struct ResultsCheck: Sendable {
     for (sink, snapshot) in snapshots where findings.allSatisfy({ $0.sink != sink || $0.isChecked }) {
       guard let first = findings.firstIndex(where: { $0.sink == sink }), findings[first].difference == nil else { continue }
       let difference = try await WorkerThread.run {
-        try sums.difference(of: sink, unspilled: snapshot.counts, clock: snapshot.clock, erasedUntil: erasedUntil)
+        try sums.difference(of: sink, unspilled: snapshot.counts, clock: snapshot.clock)
       }
       findings[first].difference = difference.map { "the counts of all partitions, \($0)" }
     }
@@ -128,18 +128,18 @@ public struct ResultsCheck: Sendable {
     }
   }
 
-  /// The logs together with what erasure has moved to their histories, and the time of the last erasure.
+  /// The logs together with what erasure has moved to their histories, and whether there is any history.
   private func withHistories(_ present: [PartitionName: Range<Int64>]) async throws
-    -> ([PartitionName: Range<Int64>], erasedUntil: Int64?)
+    -> ([PartitionName: Range<Int64>], hasHistory: Bool)
   {
     let histories = Histories(servers: bootstrapServers)
-    var (logs, times) = (present, [Int64]())
+    var (logs, hasHistory) = (present, false)
     for (partition, log) in present where log.lowerBound > 0 {
       let beginning = try await histories.beginning(of: partition)
       if beginning.isWhole { logs[partition] = 0..<log.upperBound }
-      if let edition = beginning.edition { times.append(edition.cut.id.milliseconds) }
+      if beginning.edition != nil { hasHistory = true }
     }
-    return (logs, times.max())
+    return (logs, hasHistory)
   }
 
   /// Small partitions are read together, because a client takes longer to start than to read one.
@@ -179,13 +179,12 @@ public struct ResultsCheck: Sendable {
   /// Reads the log once. Blocks the thread.
   private func check(
     _ partitions: [PartitionName], _ counts: PartitionCounts, _ logs: [PartitionName: Range<Int64>],
-    _ snapshots: [Sink: PostgresSnapshot], _ sums: CountCheck, _ erasedUntil: Int64?
+    _ snapshots: [Sink: PostgresSnapshot], _ sums: CountCheck, _ hasHistory: Bool
   ) throws -> [[Finding]] {
     var checks: [PartitionName: PartitionCheck] = [:]
     for partition in partitions {
       let check = try PartitionCheck(
-        partition, counts, log: logs[partition] ?? 0..<0, sharedCounts: results.database == nil ? nil : sums,
-        erasedUntil: erasedUntil)
+        partition, counts, log: logs[partition] ?? 0..<0, sharedCounts: results.database == nil ? nil : sums)
       for sink in sinks where sink.topics.contains(partition.topic) {
         let spill = check.spill(of: sink)
         if case .files(let directory) = results {
@@ -197,7 +196,7 @@ public struct ResultsCheck: Sendable {
       checks[partition] = check
     }
     let brokers = BrokerLogs(servers: bootstrapServers)
-    for partition in partitions where erasedUntil != nil && logs[partition]?.lowerBound == 0 {
+    for partition in partitions where hasHistory && logs[partition]?.lowerBound == 0 {
       var log = try EventLog(partition, in: brokers)
       try log.each(in: log.first..<log.start) {
         _ = checks[partition]?.read(

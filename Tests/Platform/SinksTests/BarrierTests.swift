@@ -61,6 +61,12 @@ func change(_ world: World, _ sql: String) throws {
   }
 }
 
+/// The same, and leaves them without a stored step, like those of a release that had none.
+func revert(_ world: World, _ sql: String) throws {
+  let schema = try world.database?.generations(of: .timeline)[0].schema
+  try change(world, (schema.map { "COMMENT ON SCHEMA \($0) IS NULL; " } ?? "DROP TABLE migration; ") + sql)
+}
+
 @Test(arguments: Store.allCases) func resultsOfTheLastReleaseGetTheNewTables(_ store: Store) throws {
   let world = try World(store)
   let post = try world.add(1, .post(text: "a"))
@@ -70,7 +76,7 @@ func change(_ world: World, _ sql: String) throws {
   try world.add(1, .block(2))
   try world.add(2, .like(post))
   let tables = ["barrier", "stub", "unshared", "mark", "word", "report", "ruling", "sanction", "withheld"]
-  try change(world, tables.map { "DROP TABLE \($0);" }.joined() + "DROP INDEX bond_liker")
+  try revert(world, tables.map { "DROP TABLE \($0);" }.joined() + "DROP INDEX bond_liker")
   #expect(try world.post(post)?.likes == 1)
   #expect(try world.reader.feeds.people(matching: "love", limit: 5) == [3])
   try world.add(1, .unblock(2))
@@ -112,7 +118,7 @@ func change(_ world: World, _ sql: String) throws {
   // Release 0.4 had one row for each account, with the newest decision.
   let moderatorsID = store == .files ? "x'00000000000070008000000000000000'" : "'00000000000070008000000000000000'"
   let oneRow = "DELETE FROM sanction WHERE id = \(moderatorsID); UPDATE sanction SET id = \(moderatorsID)"
-  try change(world, ["evidence", "terms", "expiry", "replacement"].map { "DROP TABLE \($0);" }.joined() + oneRow)
+  try revert(world, ["evidence", "terms", "expiry", "replacement"].map { "DROP TABLE \($0);" }.joined() + oneRow)
   #expect(try world.differences() == [])
 
   try decideByImport(.lift)

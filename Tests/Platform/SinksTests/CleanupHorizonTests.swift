@@ -13,7 +13,7 @@ import Testing
   let elsewhere = try TemporaryPostgres.address().replacing("/postgres?", with: "/template1?")
   let other = try PostgresPool(try PostgresAddress(elsewhere), name: "test", settings: "").connect()
   try other.execute("BEGIN; SELECT txid_current()" + (isPrepared ? "; PREPARE TRANSACTION 'forgotten'" : ""))
-  let cleaning = ResultCleaning(horizons: [PartitionName(.userActions, 1): 1], time: 0) { _ in true }
+  let cleaning = ResultCleaning(horizons: [PartitionName(.userActions, 1): 1])
   let error = #expect(throws: DatabaseError.self) { try store.clean(cleaning, rewritingUpTo: .max) {} }
   #expect(error?.message.hasPrefix(isPrepared ? "the prepared transaction" : "the transaction of process") == true)
   #expect(try store.cleanupBlocker() == nil, "it is young, and may end by itself")

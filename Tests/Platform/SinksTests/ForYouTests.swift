@@ -156,7 +156,7 @@ func aHundredFreshAccountsCannotLiftEachOther(_ store: Store, isAppOld: Bool) th
 @Test(arguments: Store.allCases) func resultsWithoutTheIndexesOfRecentPostsGetThem(_ store: Store) throws {
   let world = try World(store)
   let post = try world.add(1, .post(text: "news"))
-  try change(world, "DROP INDEX post_recent; DROP INDEX bond_recent")
+  try revert(world, "DROP INDEX post_recent; DROP INDEX bond_recent")
   #expect(try world.forYou(nil) == [post])
   // This fails if they are missing.
   try change(world, "DROP INDEX post_recent; DROP INDEX bond_recent")

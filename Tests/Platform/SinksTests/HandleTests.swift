@@ -53,7 +53,7 @@ extension World {
   let world = try World(store)
   try world.add(1, .profile([.handle: "support"]))
   try world.add(2, .profile([.handle: "support "]))
-  try world.changeTimeline("DROP TABLE look")
+  try revert(world, "DROP TABLE look")
   #expect(try world.objection(to: "supp0rt") == .imitates)
   #expect(try world.objection(to: "Support", by: 1) == nil)
   #expect(try world.reader.feeds.profile(of: 2)?.person.parts[.handle] == "support ")

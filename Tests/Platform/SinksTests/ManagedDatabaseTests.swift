@@ -35,7 +35,10 @@ private func plainPool(_ user: String, limit: Int = -1, hosts: Int = 1) throws -
   #expect(try nameless() == [])
   for schema in generations.map(\.schema) {
     try server.execute(
-      "ALTER TABLE \(schema).turn REPLICA IDENTITY DEFAULT; ALTER TABLE \(schema).seen REPLICA IDENTITY DEFAULT")
+      """
+      ALTER TABLE \(schema).turn REPLICA IDENTITY DEFAULT; ALTER TABLE \(schema).seen REPLICA IDENTITY DEFAULT;
+      COMMENT ON SCHEMA \(schema) IS NULL
+      """)
   }
   try server.execute("CREATE PUBLICATION results FOR TABLES IN SCHEMA \(schemas.joined(separator: ", "))")
   #expect(try nameless().count == 10)

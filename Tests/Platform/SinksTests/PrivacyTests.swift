@@ -99,7 +99,7 @@ func aThreadThatWasTakenDownWhilePrivateStaysPrivate(_ store: Store, isUpgraded:
   try world.add(friend, .comment(post, text: "reply"))
   let takedown = Ruling(.impose, .post(post), by: 99, reason: "spam")
   try world.send(together: [world.event(owner, .lock), world.event(owner, .rule(takedown))])
-  if isUpgraded { try change(world, "DROP TABLE arrival; DROP TABLE mark_arrival; DELETE FROM barrier WHERE kind > 5") }
+  if isUpgraded { try revert(world, "DROP TABLE arrival; DROP TABLE mark_arrival; DELETE FROM barrier WHERE kind > 5") }
   #expect(try world.differences() == [])
   try world.add(owner, .unlock)
   #expect(try world.search("reply", as: stranger) == [])
@@ -112,7 +112,7 @@ func aThreadThatWasTakenDownWhilePrivateStaysPrivate(_ store: Store, isUpgraded:
   let post = try world.add(owner, .post(text: "a"))
   try world.add(friend, .comment(post, text: "reply"))
   try world.add(owner, .delete(post))
-  try change(world, "DROP TABLE arrival; DROP TABLE mark_arrival; DELETE FROM barrier WHERE kind > 5")
+  try revert(world, "DROP TABLE arrival; DROP TABLE mark_arrival; DELETE FROM barrier WHERE kind > 5")
   #expect(try world.differences() == [])
   try world.add(owner, .unlock)
   #expect(try world.search("reply", as: stranger) == [])
@@ -120,18 +120,14 @@ func aThreadThatWasTakenDownWhilePrivateStaysPrivate(_ store: Store, isUpgraded:
 }
 
 @Test(arguments: Store.allCases, [false, true])
-func aClaimRepairsTheLockHistoryOnlyAfterAnOldWriter(_ store: Store, wasOld: Bool) throws {
+func aMigrationRepairsTheLockHistoryOnlyAfterAnOldWriter(_ store: Store, wasOld: Bool) throws {
   let world = try World(store)
   try world.lockWithFriend()
   let post = try world.add(owner, .post(text: "a"))
   try world.add(friend, .comment(post, text: "reply"))
   try world.add(owner, .delete(post))
   let oldClaim = store == .database ? "UPDATE cursor SET owner = 7" : "UPDATE cursor SET epoch = epoch + 1"
-  try change(world, "DELETE FROM barrier WHERE kind > 5; " + (wasOld ? oldClaim : ""))
-  let writer = try #require(world.writers[.timeline])
-  let partition = PartitionName(.userActions, owner.partition(of: MemoryLog.counts[.userActions]))
-  let end = try #require(writer.offsets(of: partition)).next
-  #expect(writer.claim([partition: 0..<end]).isEmpty)
+  try revert(world, "DELETE FROM barrier WHERE kind > 5; " + (wasOld ? oldClaim : ""))
   #expect(try world.differences().isEmpty == wasOld)
 }
 
@@ -204,37 +200,11 @@ func aLockDoesNotKeepABackdatedFollow(_ store: Store, isImported: Bool) throws {
 @Test(arguments: Store.allCases) func resultsWithoutTheTablesOfPrivateAccountsGetThem(_ store: Store) throws {
   let world = try World(store)
   let post = try world.add(owner, .post(text: "a"))
-  try change(world, "DROP TABLE reply_limit; DROP INDEX bond_lock; DROP INDEX bond_accepted; DROP INDEX ended_accepted")
+  try revert(world, "DROP TABLE reply_limit; DROP INDEX bond_lock; DROP INDEX bond_accepted; DROP INDEX ended_accepted")
   #expect(try world.post(post)?.text == "a")
   try world.add(owner, .limitReplies(post, .followers))
   #expect(try world.post(post)?.repliers == .followers)
   #expect(try world.differences() == [])
-}
-
-@Test func theFirstLockSealsItsFilesAgainstEarlierReleases() throws {
-  let world = try World(.files)
-  func readLikeRelease4(_ sink: String, _ sql: String) -> Bool {
-    (try? Connection(path: "\(world.folder.path)/\(sink)/user-actions-1.1.db", .read).execute(sql)) != nil
-  }
-  let reads = [
-    ("timeline", "SELECT app_id FROM post"), ("timeline", "SELECT about FROM stub"),
-    ("timeline", "SELECT user FROM barrier INDEXED BY barrier_blocker WHERE kind = 3"),
-    ("search-index", "SELECT about FROM doc"),
-  ]
-  #expect(reads.allSatisfy(readLikeRelease4))
-  try world.add(owner, .lock)
-  #expect(!reads.contains(where: readLikeRelease4))
-}
-
-@Test func theFirstLockSealsTheDatabaseAgainstEarlierReleases() throws {
-  let world = try World(.database)
-  let database = try #require(world.database)
-  let catalog = try database.generations(of: .timeline)[0].schema.replacing("timeline_1", with: "platform")
-  let usable = "SELECT 1 FROM \(catalog).generation WHERE sink = 'timeline' AND (ready IS NOT NULL OR version = 5)"
-  #expect(try database.pool.connect().run(usable).count == 1)
-  try world.add(owner, .lock)
-  #expect(try database.pool.connect().run(usable).count == 0)
-  #expect(try database.generations(of: .timeline).inUse.map(\.isReady) == [true])
 }
 
 @Test func theRecordOfALockIsASuspensionWithoutItsNewField() throws {

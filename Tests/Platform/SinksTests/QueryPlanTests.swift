@@ -60,7 +60,6 @@ private final class RecordingStore: ResultStore {
   func modelVersion() -> Int64? { nil }
   func model() -> StoredModel { StoredModel() }
   func replaceModel(_ model: ItemModel, _ authors: [UserID], ranking: [UInt8]) {}
-  func seal() {}
 }
 
 @Test func noLookUpOfAPageOrAWriteScansATable() throws {
@@ -87,7 +86,7 @@ private final class RecordingStore: ResultStore {
 
   func scans(_ sql: String, _ sink: Sink) throws -> [String] {
     let file = try Connection(path: "\(world.folder.path)/\(sink.rawValue)/user-actions-0.1.db", .read)
-    let explain = try file.prepare("EXPLAIN QUERY PLAN " + sql.replacing("_row ", with: " "))
+    let explain = try file.prepare("EXPLAIN QUERY PLAN " + sql)
     var plan: [String] = []
     while try explain.step() { plan.append(explain.text(3)) }
     let subqueries = plan.filter { $0.hasPrefix("CO-ROUTINE") || $0.hasPrefix("MATERIALIZE") }

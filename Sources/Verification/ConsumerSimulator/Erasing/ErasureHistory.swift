@@ -193,10 +193,8 @@ final class ErasureHistory {
     let evidence = EvidencePromise(written: logs.written, erased: erased, time: began...now)
     let original = try evidence.check(rows: results.evidenceRows())
     let difference =
-      try rebuilt.difference(from: original, erasedUntil: now).map {
-        "a rebuild differs from the original log: \($0)"
-      }
-      ?? results.difference(from: erased, erasedUntil: now).map { "the results differ from the erased log: \($0)" }
+      try rebuilt.difference(from: original).map { "a rebuild differs from the original log: \($0)" }
+      ?? results.difference(from: erased).map { "the results differ from the erased log: \($0)" }
     if let difference { throw Broken(promise: "E2: \(difference)") }
     let living = Self.words(in: try results.timelineRows().map { Array($0.utf8) })
     let spared = withImportedEdits.flatMap { liveWords[$0] ?? [] }

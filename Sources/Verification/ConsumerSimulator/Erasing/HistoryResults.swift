@@ -60,12 +60,11 @@ final class HistoryResults {
   }
 
   /// The first difference from the tables that the checker computes from these records.
-  func difference(from records: [PartitionName: [LogRecord]], erasedUntil: Int64) throws -> String? {
+  func difference(from records: [PartitionName: [LogRecord]]) throws -> String? {
     for partition in SimulatedLogs.partitions {
       var expected = Expected(
         topic: partition.topic.name, partition: partition.partition, partitions: MemoryLog.counts[partition.topic],
         grammar: .platform)
-      expected.erasedUntil = erasedUntil
       for record in records[partition] ?? [] {
         expected.read(offset: record.offset, timestamp: record.timestamp, fields: RecordFields.of(record.value))
       }

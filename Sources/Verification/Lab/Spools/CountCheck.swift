@@ -25,9 +25,7 @@ final class CountCheck: Sendable {
   }
 
   /// The first difference. `unspilled` has the stored tables, without the rows in `stored`.
-  func difference(of sink: Sink, unspilled: [String: Set<String>], clock: Int64, erasedUntil: Int64?)
-    throws(DatabaseError) -> String?
-  {
+  func difference(of sink: Sink, unspilled: [String: Set<String>], clock: Int64) throws(DatabaseError) -> String? {
     guard let emptyTables = tables.withLock({ $0[sink] }) else { return nil }
     for shard in Shard.all(for: max(stored.count, expected.count), size: Self.rowsPerShard) {
       var sums = SharedCounts()
@@ -35,7 +33,7 @@ final class CountCheck: Sendable {
       try expected.each(of: sink, in: shard) { sums.add([$0: [$1]]) }
       var found = unspilled
       try stored.each(of: sink, in: shard) { found[$0]?.insert($1) }
-      if let difference = sums.difference(from: found, clock: clock, erasedUntil: erasedUntil) { return difference }
+      if let difference = sums.difference(from: found, clock: clock) { return difference }
     }
     return nil
   }

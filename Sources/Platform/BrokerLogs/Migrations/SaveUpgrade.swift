@@ -14,13 +14,11 @@ package struct SaveUpgrade {
   private let results: SocialReader
   private let source: [UInt8]
   private var writer: TopicWriter?
-  /// For each partition of `content-interactions`, the next offset to read.
-  private var positions: [Int32: Int64] = [:]
   private var written = 0
 
   private static let clientID = "streamsocial-saves"
-  /// How long older gateways may go on writing during an upgrade.
-  private static let overlap = Duration.seconds(3600)
+  /// A shorter log is read again at the next start, so that a new platform's log has only its users' events.
+  private static let recordsWorthNoting: Int64 = 100_000
 
   /// The event that says that the work is done. The results remember it, but no answer shows it.
   private static var completion: Event {
@@ -41,18 +39,15 @@ package struct SaveUpgrade {
 
   /// Runs until the work is done, or the task is cancelled.
   package mutating func run(say: (String) -> Void) async {
-    let lastRound = ContinuousClock.now + Self.overlap
     var failures = 0
     while !Task.isCancelled {
       do {
         let begunAt = WallClock.milliseconds
         if try await unknown(among: [Self.completion]).isEmpty { return }
-        let isLastRound = .now >= lastRound
-        try await copySaves(before: begunAt)
+        let length: Int64 = try await copySaves(before: begunAt)
         if written > 0 { say("added earlier saves to the lists of saved posts: \(written)") }
-        written = 0
-        if isLastRound { return try await write([Self.completion]) }
-        try? await Task.sleep(until: lastRound)
+        if length >= Self.recordsWorthNoting { try await write([Self.completion]) }
+        return
       } catch {
         failures += 1
         writer = nil
@@ -63,26 +58,26 @@ package struct SaveUpgrade {
     }
   }
 
-  /// Later saves wait for the next round, because the results may still lack the bookmarks that came with them.
-  private mutating func copySaves(before time: Int64) async throws {
+  /// Later saves have come with their bookmarks. Returns the number of records in the log.
+  private mutating func copySaves(before time: Int64) async throws -> Int64 {
+    var length: Int64 = 0
     let logs = BrokerLogs(servers: servers, clientID: Self.clientID)
     let histories = Histories(servers: servers)
     for number in 0..<counts[.contentInteractions] {
       let partition = PartitionName(.contentInteractions, number)
       let end = try await WorkerThread.run { try logs.offset(of: .events(partition), at: .stable) }
       guard end > 0 else { continue }
-      var next = max(positions[number] ?? 0, try await histories.beginning(of: partition).first)
-      var isComplete = true
+      var next = try await histories.beginning(of: partition).first
+      length += end
       while next < end {
         try Task.checkCancellation()
         let piece = try await histories.read(partition, from: next)
         guard piece.next > next else { throw ErasureError.openTransaction(.events(partition)) }
         try await copy(piece.records.filter { $0.timestamp < time }.compactMap(bookmark))
-        isComplete = isComplete && piece.records.allSatisfy { $0.timestamp < time }
         next = piece.next
-        if isComplete { positions[number] = next }
       }
     }
+    return length
   }
 
   /// Nil unless the record is a save that a gateway has written, and that is not erased.

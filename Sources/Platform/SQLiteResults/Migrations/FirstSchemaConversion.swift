@@ -3,94 +3,26 @@ import Language
 import Sinks
 import Social
 
-/// Converts a file of the first release in its place, so that it needs no log.
+/// Converts a file of release 0.2 to the present tables in its place, so that it needs no log.
 ///
 /// The old rows become events again, and pass through the present code. They lack what only the log knows, such as
 /// old mentions. So if the log still has its beginning, the consumer also rebuilds the results from it.
-struct Migration {
-  private let connection: Connection
-  private let sink: Sink
-  private let partition: PartitionName
-  private let folder: SinkDirectory
+struct FirstSchemaConversion {
+  static let digestColumn = "ALTER TABLE seen ADD COLUMN digest BLOB"
 
-  /// Whether the file has tables of an older version. Its `user_version` does not show this after `rebuild`.
-  static func isNeeded(_ connection: Connection) throws(DatabaseError) -> Bool {
-    try connection.integer("SELECT count(*) FROM sqlite_schema WHERE name IN ('cursor', 'amend')") == 1
-  }
+  let connection: Connection
+  let sink: Sink
+  let partition: PartitionName
+  let folder: SinkDirectory
 
-  /// Adds the tables that results of an earlier release lack. `connection` may be one for reading.
-  static func addTables(_ connection: Connection) throws(DatabaseError) {
-    try addBarriers(connection)
-    try addLooks(connection)
-    try upgradeModeration(connection)
-    for step in TimelineUpgrade.all { try add(step.marker, beside: "bond", step.script(\.sqliteSchema), connection) }
-    try add("doc_sample", beside: "doc", SearchFile.sampleIndex, connection)
-    for step in Sink.allCases.compactMap(\.addition) {
-      try add(step.name, beside: step.beside, step.sqlite, connection)
-    }
-  }
+  /// The file's `user_version` does not show this after `rebuild`.
+  static func isNeeded(_ file: MigratedFile) throws(DatabaseError) -> Bool { try !file.has("amend") }
 
-  /// Runs the script if the file has `table`, but not `marker`.
-  private static func add(_ marker: String, beside table: String, _ script: String, _ connection: Connection)
-    throws(DatabaseError)
-  {
-    let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('\(table)', '\(marker)')"
-    guard try connection.integer(count) == 1 else { return }
-    let writer = try Connection(path: connection.path, .update)
-    try writer.transaction { () throws(DatabaseError) in
-      if try writer.integer(count) == 1 { try writer.execute(script) }
-    }
-  }
-
-  /// Adds the table `look`, with the handles that users have or had. After a change of ICU, it adds them again.
-  private static func addLooks(_ connection: Connection) throws(DatabaseError) {
-    let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('former', '\(LookTable.marker)')"
-    guard try connection.integer(count) == 1 else { return }
-    let writer = try Connection(path: connection.path, .update)
-    try writer.transaction { () throws(DatabaseError) in
-      guard try writer.integer(count) == 1 else { return }
-      if try writer.integer("SELECT count(*) FROM sqlite_schema WHERE name = 'look'") == 0 {
-        try writer.execute(LookTable.table.sqliteSchema)
-      }
-      try writer.execute(LookTable.markerSchema)
-      let looks = try LookTable { sql throws(DatabaseError) in try writer.prepare(sql.sqlite) }
-      let handles = try writer.prepare(LookTable.handlesQuery)
-      try handles.eachRow { () throws(DatabaseError) in try looks.add(handles.text(1), of: handles.user(0)) }
-    }
-  }
-
-  /// Adds the tables that release 0.3 did not have.
-  private static func addBarriers(_ connection: Connection) throws(DatabaseError) {
-    let count = "SELECT count(*) FROM sqlite_schema WHERE name IN ('bond', 'barrier')"
-    guard try connection.integer(count) == 1 else { return }
-    let writer = try Connection(path: connection.path, .update)
-    try writer.transaction { () throws(DatabaseError) in
-      guard try writer.integer(count) == 1 else { return }
-      try writer.execute(TimelineTables.upgrade(\.sqliteSchema))
-      let names = try writer.prepare(TimelineTables.namesQuery)
-      let insert = try writer.prepare("INSERT OR IGNORE INTO word VALUES (?, ?)")
-      try names.eachRow { () throws(DatabaseError) in
-        for word in PersonTables.words(of: names.text(1)) {
-          insert.bind(1, names.user(0))
-          insert.bind(2, word)
-          try insert.run()
-        }
-      }
-    }
-  }
-
-  /// Does nothing if the file is up to date. Afterwards the file's version is negative, unless a rebuild was ordered.
-  static func run(
-    on connection: Connection, _ sink: Sink, _ partition: PartitionName, _ folder: SinkDirectory
-  ) throws(DatabaseError) {
-    guard try isNeeded(connection) else { return }
-    try connection.transaction { () throws(DatabaseError) in
-      guard try isNeeded(connection) else { return }
-      try Migration(connection: connection, sink: sink, partition: partition, folder: folder).convert()
-      let version = try connection.integer("PRAGMA user_version") == 0 ? 0 : -sink.version
-      // A consumer of the old version may still own the file.
-      try connection.execute("PRAGMA user_version = \(version); UPDATE cursor SET epoch = epoch + 1")
-    }
+  /// Afterwards the file's version is negative, unless a rebuild was ordered. The caller must have an open transaction.
+  func run() throws(DatabaseError) {
+    try convert()
+    let version = try connection.integer("PRAGMA user_version") == 0 ? 0 : -sink.version
+    try connection.execute("\(Self.digestColumn); PRAGMA user_version = \(version)")
   }
 
   private func convert() throws(DatabaseError) {
@@ -168,7 +100,7 @@ struct Migration {
   }
 }
 
-extension Migration {
+extension FirstSchemaConversion {
   /// The old tables had tags in lower case, and not their keys.
   private func copyAnalytics() throws(DatabaseError) {
     for table in ["amount", "active", "views"] {
@@ -184,14 +116,6 @@ extension Migration {
       use.bind(4, post)
       use.bind(5, tag.shown)
       try use.run()
-    }
-    let hours = try connection.prepare("SELECT hour, tag, n FROM old_tag_hour")
-    let add = try connection.prepare(WriteSQL.countTag.sqlite)
-    try hours.eachRow { () throws(DatabaseError) in
-      add.bind(1, hours.integer(0))
-      add.bind(2, Entity.key(of: hours.text(1)))
-      add.bind(3, hours.integer(2))
-      try add.run()
     }
   }
 }
