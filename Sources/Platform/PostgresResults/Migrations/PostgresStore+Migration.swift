@@ -7,23 +7,29 @@ import Sinks
 ///
 /// The previous release goes on using a generation during a rolling upgrade, so no step may remove what that needs.
 extension PostgresStore {
-  private typealias Step = @Sendable (MigratedSchema) throws(DatabaseError) -> Void
+  /// Only append.
+  private enum Step: Int, CaseIterable {
+    case addMissingTables = 1
 
-  /// Only append. A step's number is its place, from 1 on.
-  private static let steps: [Step] = [step1AddMissingTables]
+    func run(on tables: MigratedSchema) throws(DatabaseError) {
+      switch self {
+      case .addMissingTables: try PostgresStore.addMissingTables(to: tables)
+      }
+    }
+  }
 
   /// The statement for a schema that has just got the present tables.
-  static func markCurrent(_ schema: String) -> String { "COMMENT ON SCHEMA \(schema) IS '\(steps.count)';" }
+  static func markCurrent(_ schema: String) -> String { "COMMENT ON SCHEMA \(schema) IS '\(Step.allCases.count)';" }
 
   /// Call it before any other use of a generation.
   func migrate(_ generation: PostgresGeneration) throws(DatabaseError) {
     try alter(generation) { tables throws(DatabaseError) in
-      if try Self.lastStep(of: tables) < Self.steps.count { return true }
+      if try Self.lastStep(of: tables) < Step.allCases.count { return true }
       return try tables.lacksLooks()
     } by: { tables throws(DatabaseError) in
       let last: Int = try Self.lastStep(of: tables)
-      for step in Self.steps.dropFirst(last) { try step(tables) }
-      if last < Self.steps.count { try tables.server.execute(Self.markCurrent(generation.schema)) }
+      for step in Step.allCases where step.rawValue > last { try step.run(on: tables) }
+      if last < Step.allCases.count { try tables.server.execute(Self.markCurrent(generation.schema)) }
       if try tables.lacksLooks() { try LookTable.renew(in: tables) }
     }
   }
@@ -57,11 +63,11 @@ extension PostgresStore {
 
   private static func lastStep(of tables: MigratedSchema) throws(DatabaseError) -> Int {
     let sql: String = "SELECT coalesce(obj_description(to_regnamespace($1::text), 'pg_namespace'), '')"
-    return max(0, Int(try tables.server.run(sql, tables.generation.schema.parameter).text(0)) ?? 0)
+    return Int(try tables.server.run(sql, tables.generation.schema.parameter).text(0)) ?? 0
   }
 
   /// For the generations of releases 0.3 to 0.6.
-  private static func step1AddMissingTables(_ tables: MigratedSchema) throws(DatabaseError) {
+  private static func addMissingTables(to tables: MigratedSchema) throws(DatabaseError) {
     // The owners of release 0.5 were positive.
     let hadOldWriter: Bool = try tables.server.run("SELECT 1 FROM cursor WHERE owner > 0").count > 0
     try UnnumberedAdditions.apply(to: tables, hadOldWriter: hadOldWriter)

@@ -4,16 +4,25 @@ import Social
 
 /// Brings a result file up to date without the log. The table `migration` has the number of its last step.
 enum FileMigration {
-  private typealias Step = @Sendable (MigratedFile) throws(DatabaseError) -> Void
+  /// Only append.
+  private enum Step: Int, CaseIterable {
+    case addMissingTables = 1
+    case dropHourlyTags = 2
 
-  /// Only append. A step's number is its place, from 1 on.
-  private static let steps: [Step] = [step1AddMissingTables, step2DropHourlyTags]
+    func run(on file: MigratedFile) throws(DatabaseError) {
+      switch self {
+      case .addMissingTables: try FileMigration.addMissingTables(to: file)
+      // Only gateways of release 0.5 read this table.
+      case .dropHourlyTags: try file.define("DROP TABLE IF EXISTS tag_hour")
+      }
+    }
+  }
 
   /// Marks a file that has just got the present tables.
   static func markCurrent(_ connection: Connection) throws(DatabaseError) {
     try connection.execute(
       "CREATE TABLE IF NOT EXISTS migration(step INTEGER NOT NULL); DELETE FROM migration; "
-        + "INSERT INTO migration VALUES (\(steps.count))")
+        + "INSERT INTO migration VALUES (\(Step.allCases.count))")
   }
 
   /// Call it before any other use of a file, which it leaves alone if it is empty. `connection` may be one for reading.
@@ -21,7 +30,8 @@ enum FileMigration {
   {
     let found = MigratedFile(connection: connection, sink: folder.sink)
     guard try found.has("cursor") else { return }
-    if try lastStep(of: found) >= steps.count, try !SealRemoval.isNeeded(found), try !found.lacksLooks() { return }
+    let isCurrent: Bool = try lastStep(of: found) >= Step.allCases.count
+    if isCurrent, try !SealRemoval.isNeeded(found), try !found.lacksLooks() { return }
     // A writer's own connection would sort large tables in memory.
     let file = MigratedFile(connection: try Connection(path: connection.path, .update), sink: folder.sink)
     try file.connection.transaction { () throws(DatabaseError) in
@@ -31,20 +41,20 @@ enum FileMigration {
         try FirstSchemaConversion(connection: file.connection, sink: folder.sink, partition: partition, folder: folder)
           .run()
       } else {
-        for step in steps.dropFirst(last) { try step(file) }
+        for step in Step.allCases where step.rawValue > last { try step.run(on: file) }
       }
-      if last < steps.count { try markCurrent(file.connection) }
+      if last < Step.allCases.count { try markCurrent(file.connection) }
       if try file.lacksLooks() { try LookTable.renew(in: file) }
     }
   }
 
   private static func lastStep(of file: MigratedFile) throws(DatabaseError) -> Int {
     guard try file.has("migration") else { return 0 }
-    return max(0, Int(clamping: try file.connection.integer("SELECT step FROM migration") ?? 0))
+    return Int(clamping: try file.connection.integer("SELECT step FROM migration") ?? 0)
   }
 
   /// For the files of releases 0.3 to 0.6.
-  private static func step1AddMissingTables(_ file: MigratedFile) throws(DatabaseError) {
+  private static func addMissingTables(to file: MigratedFile) throws(DatabaseError) {
     // Release 0.5 counted its claims in ones.
     let epoch: Int64 = try file.connection.integer("SELECT epoch FROM cursor") ?? 0
     try UnnumberedAdditions.apply(to: file, hadOldWriter: epoch % Cursor.epochStep != 0)
@@ -52,10 +62,5 @@ enum FileMigration {
     if try file.connection.integer("SELECT count(*) FROM pragma_table_info('seen')") == 1 {
       try file.define(FirstSchemaConversion.digestColumn)
     }
-  }
-
-  /// Only gateways of release 0.5 read this table.
-  private static func step2DropHourlyTags(_ file: MigratedFile) throws(DatabaseError) {
-    try file.define("DROP TABLE IF EXISTS tag_hour")
   }
 }
