@@ -385,9 +385,10 @@ groups:
             Members join and leave repeatedly, or one does not respond within max.poll.interval.ms. streamsocial groups
             describe lists the members. Check whether one of them restarts again and again.
 
+      # This rule and the next keep the last value for two minutes, so a restart of the dashboard clears no alert.
       - alert: ConsumerGroupBehind
         expr: >-
-          max by(consumergroup) (streamsocial_consumergroup_lag_seconds{job="streamsocial"}) > 60
+          max by(consumergroup) (last_over_time(streamsocial_consumergroup_lag_seconds{job="streamsocial"}[2m])) > 60
         for: 1m
         labels: {severity: warn}
         annotations:
@@ -401,30 +402,23 @@ groups:
       # not is an alert.
       - alert: ConsumerGroupStuck
         expr: >-
-          sum by(consumergroup) (kafka_consumergroup_lag{job="streamsocial"}) > 0
-          and on(consumergroup)
-          max by(consumergroup) (streamsocial_consumergroup_progress{job="streamsocial",progress=~"STALLED|STOPPED"}) == 1
+          max by(consumergroup, topic, partition) (
+            streamsocial_consumergroup_stuck_offset{job="streamsocial"}
+            or
+            (last_over_time(streamsocial_consumergroup_stuck_offset{job="streamsocial"}[2m])
+              unless on(consumergroup) streamsocial_consumergroup_progress{job="streamsocial",progress!="UNKNOWN"} == 1))
         for: 30s
         labels: {severity: warn}
         annotations:
-          summary: 'Group {{ $labels.consumergroup }} is {{ $value }} events behind and commits nothing'
+          summary: >-
+            Group {{ $labels.consumergroup }} is stuck in {{ $labels.topic }}-{{ $labels.partition }} at offset
+            {{ $value | printf "%.0f" }}
           description: >-
-            STOPPED means that the group has no members: start its consumers. STALLED means that it has members, but
-            they make no progress: read their logs. streamsocial groups describe shows which partition and which member.
+            streamsocial groups describe shows the partition's member. If there is one, read its log: it may hang, or
+            fail at this record. Otherwise start the group's consumers, or delete the group if nobody needs it.
 
-      # The counters cover brokers before 0.6, which do not store losses.
-      # A group's series may begin above zero, and increase() does not see that. So new series count, too.
       - alert: RecordsGivenUp
-        expr: >-
-          count by(group) (
-            streamsocial_share_loss_records{job="kafka",cause="dropped"} > 0
-            or
-            (increase(streamsocial_share_given_up_total{job="kafka"}[5m]) > 0
-              unless increase(streamsocial_share_dead_letters_total{job="kafka"}[5m]) > 0)
-            or
-            (streamsocial_share_given_up_total{job="kafka"} > 0
-              unless last_over_time(streamsocial_share_given_up_total{job="kafka"}[1h] offset 5m)
-              unless streamsocial_share_dead_letters_total{job="kafka"} > 0))
+        expr: count by(group) (streamsocial_share_loss_records{job="kafka",cause="dropped"} > 0)
         labels: {severity: warn}
         annotations:
           summary: 'Share group {{ $labels.group }} has given up records without a dead letter'
@@ -437,11 +431,6 @@ groups:
         expr: >-
           count by(group) (
             streamsocial_share_loss_records{job="kafka",cause="expired"} > 0
-            or
-            increase(streamsocial_share_lost_total{job="kafka"}[5m]) > 0
-            or
-            (streamsocial_share_lost_total{job="kafka"} > 0
-              unless last_over_time(streamsocial_share_lost_total{job="kafka"}[1h] offset 5m))
             or
             streamsocial_share_overtaken_records{job="streamsocial"} > 0)
         labels: {severity: warn}

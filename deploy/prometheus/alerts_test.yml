@@ -673,12 +673,12 @@ tests:
         expr: 'count by (severity) (ALERTS{alertname="GroupsKeepRebalancing",alertstate="firing"})'
         exp_samples: []
 
-  # One group is up to 2 minutes behind, from 1 to 4 minutes. A second one is only seconds behind, which causes no
-  # alert.
+  # One group is up to 2 minutes behind, from 1 to 4 minutes, and the dashboard restarts at 130 s. A second one is only
+  # seconds behind, which causes no alert.
   - name: A group falls behind and catches up
     interval: 10s
     input_series:
-      - {series: 'streamsocial_consumergroup_lag_seconds{job="streamsocial",consumergroup="analytics"}', values: '1x5 120x17 1x20'}
+      - {series: 'streamsocial_consumergroup_lag_seconds{job="streamsocial",consumergroup="analytics"}', values: '1x5 120x6 stale _ 120x8 1x20'}
       - {series: 'streamsocial_consumergroup_lag_seconds{job="streamsocial",consumergroup="search"}', values: '9x43'}
     promql_expr_test:
       - eval_time: 90s
@@ -691,26 +691,39 @@ tests:
         expr: 'count by (severity) (ALERTS{alertname="ConsumerGroupBehind",alertstate="firing"})'
         exp_samples: []
 
-  # One group is STOPPED with a lag from 30 to 90 s. A second one is STOPPED without a lag, and a third one reduces a
-  # large lag.
-  - name: A group has no members and a lag
+  # A group is stuck from 30 to 150 s. The dashboard is down from 90 to 100 s, and has no verdict until 120 s.
+  - name: A group is stuck while the dashboard restarts
     interval: 5s
     input_series:
-      - {series: 'kafka_consumergroup_lag{job="streamsocial",consumergroup="analytics",topic="posts",partition="0"}', values: '0x5 7x11 0x12'}
-      - {series: 'streamsocial_consumergroup_progress{job="streamsocial",consumergroup="analytics",progress="STOPPED"}', values: '0x5 1x11 0x12'}
-      - {series: 'kafka_consumergroup_lag{job="streamsocial",consumergroup="idle",topic="posts",partition="0"}', values: '0x29'}
-      - {series: 'streamsocial_consumergroup_progress{job="streamsocial",consumergroup="idle",progress="STOPPED"}', values: '1x29'}
-      - {series: 'kafka_consumergroup_lag{job="streamsocial",consumergroup="busy",topic="posts",partition="0"}', values: '90000-100x29'}
-      - {series: 'streamsocial_consumergroup_progress{job="streamsocial",consumergroup="busy",progress="STALLED"}', values: '0x29'}
+      - {series: 'streamsocial_consumergroup_stuck_offset{job="streamsocial",consumergroup="billing",topic="orders",partition="3"}', values: '_x6 5160000x11 stale _x5 5160000x5 stale'}
+      - {series: 'streamsocial_consumergroup_progress{job="streamsocial",consumergroup="billing",progress="OK"}', values: '1x5 0x11 stale _ 0x9 1x10'}
+      - {series: 'streamsocial_consumergroup_progress{job="streamsocial",consumergroup="billing",progress="STALLED"}', values: '0x5 1x11 stale _ 0x3 1x5 0x10'}
+      - {series: 'streamsocial_consumergroup_progress{job="streamsocial",consumergroup="billing",progress="UNKNOWN"}', values: '0x17 stale _ 1x3 0x16'}
+    alert_rule_test:
+      - eval_time: 80s
+        alertname: ConsumerGroupStuck
+        exp_alerts:
+          - exp_labels: {consumergroup: billing, topic: orders, partition: '3', severity: warn}
+            exp_annotations:
+              summary: Group billing is stuck in orders-3 at offset 5160000
+              description: >-
+                streamsocial groups describe shows the partition's member. If there is one, read its log: it may hang,
+                or fail at this record. Otherwise start the group's consumers, or delete the group if nobody needs it.
     promql_expr_test:
       - eval_time: 50s
-        expr: 'count by (severity) (ALERTS{alertname="ConsumerGroupStuck",alertstate="firing"})'
+        expr: 'count by (consumergroup) (ALERTS{alertname="ConsumerGroupStuck",alertstate="firing"})'
         exp_samples: []
-      - eval_time: 80s
-        expr: 'count by (consumergroup, severity) (ALERTS{alertname="ConsumerGroupStuck",alertstate="firing"})'
-        exp_samples: [{labels: '{consumergroup="analytics",severity="warn"}', value: 1}]
-      - eval_time: 120s
-        expr: 'count by (severity) (ALERTS{alertname="ConsumerGroupStuck",alertstate="firing"})'
+      - eval_time: 95s
+        expr: 'count by (consumergroup) (ALERTS{alertname="ConsumerGroupStuck",alertstate="firing"})'
+        exp_samples: [{labels: '{consumergroup="billing"}', value: 1}]
+      - eval_time: 115s
+        expr: 'count by (consumergroup) (ALERTS{alertname="ConsumerGroupStuck",alertstate="firing"})'
+        exp_samples: [{labels: '{consumergroup="billing"}', value: 1}]
+      - eval_time: 135s
+        expr: 'count by (consumergroup) (ALERTS{alertname="ConsumerGroupStuck",alertstate="firing"})'
+        exp_samples: [{labels: '{consumergroup="billing"}', value: 1}]
+      - eval_time: 165s
+        expr: 'count by (consumergroup) (ALERTS{alertname="ConsumerGroupStuck",alertstate="firing"})'
         exp_samples: []
 
   # The monitor ends at 20 s and returns at 140 s.
@@ -954,32 +967,10 @@ tests:
         expr: 'count by (severity) (ALERTS{alertname="EventsSetAside",alertstate="firing"})'
         exp_samples: []
 
-  # At 30 s three groups give records up. One writes dead letters, and one is scraped for the first time.
-  - name: Share groups give records up
-    interval: 5s
-    input_series:
-      - {series: 'streamsocial_share_given_up_total{job="kafka",group="mail"}', values: '0x5 2x80'}
-      - {series: 'streamsocial_share_dead_letters_total{job="kafka",group="mail"}', values: '0x86'}
-      - {series: 'streamsocial_share_given_up_total{job="kafka",group="careful"}', values: '0x5 2x80'}
-      - {series: 'streamsocial_share_dead_letters_total{job="kafka",group="careful"}', values: '0x5 2x80'}
-      - {series: 'streamsocial_share_given_up_total{job="kafka",group="new"}', values: '_x6 1x80'}
-      - {series: 'streamsocial_share_dead_letters_total{job="kafka",group="new"}', values: '_x6 0x80'}
-    promql_expr_test:
-      - eval_time: 25s
-        expr: 'count by (group) (ALERTS{alertname="RecordsGivenUp",alertstate="firing"})'
-        exp_samples: []
-      - eval_time: 50s
-        expr: 'count by (group) (ALERTS{alertname="RecordsGivenUp",alertstate="firing"})'
-        exp_samples: [{labels: '{group="mail"}', value: 1}, {labels: '{group="new"}', value: 1}]
-      - eval_time: 6m
-        expr: 'count by (group) (ALERTS{alertname="RecordsGivenUp",alertstate="firing"})'
-        exp_samples: []
-
-  # At 30 s retention overtakes a group with workers, and one without. The latter is deleted at 2 min.
+  # At 30 s retention overtakes a group without workers, which is deleted at 2 min.
   - name: Retention overtakes share groups
     interval: 5s
     input_series:
-      - {series: 'streamsocial_share_lost_total{job="kafka",group="mail"}', values: '0x5 9x80'}
       - {series: 'streamsocial_share_overtaken_records{job="streamsocial",group="idle"}', values: '0x5 9x17 stale'}
     promql_expr_test:
       - eval_time: 25s
@@ -987,13 +978,13 @@ tests:
         exp_samples: []
       - eval_time: 50s
         expr: 'count by (group) (ALERTS{alertname="RecordsDeletedUnfinished",alertstate="firing"})'
-        exp_samples: [{labels: '{group="idle"}', value: 1}, {labels: '{group="mail"}', value: 1}]
+        exp_samples: [{labels: '{group="idle"}', value: 1}]
       - eval_time: 6m
         expr: 'count by (group) (ALERTS{alertname="RecordsDeletedUnfinished",alertstate="firing"})'
         exp_samples: []
 
-  # A restart has reset the counters. The losses are acknowledged at 7 min.
-  - name: Losses of share groups outlast a restart
+  # The losses are acknowledged at 7 min.
+  - name: Share groups lose records
     interval: 5s
     input_series:
       - {series: 'streamsocial_share_loss_records{job="kafka",group="mail",cause="dropped"}', values: '2x83 stale'}

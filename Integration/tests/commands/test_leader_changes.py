@@ -113,7 +113,7 @@ def commit_before_a_marker(proxy):
     producer.produce("posts", b"hello")
     producer.commit_transaction(60)
     output(proxy, "groups seek readers --topics posts --to 1")
-    expected = [{"topic": "posts", "partition": 0, "committed": 1, "end": 2, "lag": 0}]
+    expected = [{"topic": "posts", "partition": 0, "committed": 1, "end": 2, "lag": 0, "lag_ms": 0, "missed": 0}]
     until(lambda: output(proxy, "groups describe readers")["offsets"] == expected, 60, "the marker is written")
 
 

@@ -154,10 +154,6 @@ def test_groups_stop_making_progress(cluster, watch, stopped_group):
     """Events wait and no commits move. Without members the group is stopped, with a member it is stalled. When all is
     read, both alerts clear."""
     stopped, stalled = f"GroupStopped(group_{stopped_group})", "GroupStalled(group_stalled)"
-    # A group can stop only after the monitor has seen its offsets move three times.
-    for offset in range(11, 16):
-        commit(cluster, stopped_group, "watched", offset)
-        watch.await_round()
     commit(cluster, "stalled", "watched", 5)
     consumer = group_consumer(
         {"bootstrap.servers": cluster.bootstrap, "group.id": "stalled", "enable.auto.commit": False}

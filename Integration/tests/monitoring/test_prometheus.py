@@ -195,6 +195,7 @@ def test_every_metric_of_the_alerts_is_served(prometheus, traffic, engine):
     names = set(re.findall(r"\b((?:kafka|process|streamsocial)_\w+)\{", text))
     names -= set(PLATFORM_METRICS.findall(text))
     names.remove("streamsocial_transaction_open_seconds")  # It has samples only while a transaction is open.
+    names.remove("streamsocial_consumergroup_stuck_offset")  # It has samples only while a group is stuck.
     names.remove("streamsocial_node_removed")  # It has samples only after a removal.
     names.remove("streamsocial_certificate_expiry_timestamp_seconds")  # It has samples only with TLS.
     names = {name for name in names if not name.startswith("streamsocial_mirror_")}  # See test_mirrors.py.
@@ -247,13 +248,7 @@ def test_lag_has_the_names_of_kafka_exporter(cluster, prometheus, traffic):
     producer = Producer({"bootstrap.servers": cluster.bootstrap, "acks": "all"})
     place = '{consumergroup="laggards",topic="late"}'
     lag, committed = f"kafka_consumergroup_lag{place}", f"kafka_consumergroup_current_offset{place}"
-    # Only a group that worked steadily counts as stopped. So the monitor must see its offsets move three times.
-    for offset in range(1, 5):
-        for partition in range(3):
-            producer.produce("late", value=b"in time", partition=partition)
-        assert producer.flush(20) == 0
-        commit(cluster, "laggards", "late", offset, offset, offset)
-        shows(prometheus, f"sum({committed})", 3 * offset)
+    commit(cluster, "laggards", "late", 0, 0, 0)
     shows(prometheus, f"sum({lag})", 0)
     for number in range(70):
         producer.produce("late", value=b"late", partition=number % 3)

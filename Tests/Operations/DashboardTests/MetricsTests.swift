@@ -52,6 +52,9 @@ struct MetricsTests {
     var group = GroupView(name: "a\"\n", progress: .warn, since: 0)
     group.members = 2
     group.lagMilliseconds = 2_500
+    group.missed = 8
+    group.stuck = partition("posts", 1, committed: 20, lag: 3)
+    group.stuck?.unreadOffset = 21
     group.partitions = [
       partition("posts", 0, committed: 10, lag: 4), partition("posts", 1, committed: 20, lag: 3),
       partition("posts", 2, committed: nil, lag: nil),
@@ -68,6 +71,8 @@ struct MetricsTests {
       #"kafka_consumergroup_current_offset{\#(name),topic="posts",partition="1"} 20"#,
       #"kafka_consumergroup_members{\#(name)} 2"#,
       #"streamsocial_consumergroup_lag_seconds{\#(name)} 2.5"#,
+      #"streamsocial_consumergroup_missed_records{\#(name)} 8"#,
+      #"streamsocial_consumergroup_stuck_offset{\#(name),topic="posts",partition="1"} 21"#,
       #"streamsocial_consumergroup_progress{\#(name),progress="WARN"} 1"#,
       #"streamsocial_consumergroup_progress{\#(name),progress="OK"} 0"#,
       #"kafka_topic_partitions{topic="posts"} 3"#,
@@ -156,8 +161,8 @@ struct MetricsTests {
     #expect(lines.contains(#"streamsocial_verdict{verdict="unknown"} 1"#))
   }
 
-  /// The page counts the items that it leaves out, and never shows only a part of a topic.
-  @Test func theSizeOfThePageIsLimited() async throws {
+  /// The page counts the partitions that it leaves out, and never shows only a part of a topic.
+  @Test func thePageLeavesOutTopicsButNoGroups() async throws {
     var report = StandInSource.report(1)
     report.partitions.topics = [
       topic("a", partitions: 4_000), topic("b", partitions: 2_000), topic("c", partitions: 9),
@@ -167,10 +172,9 @@ struct MetricsTests {
     groups[1].partitions = [partition("posts", 0, committed: 1, lag: 1)]
     let lines = try await page(report, groups)
     #expect(lines.contains(#"streamsocial_metrics_left_out{of="topic_partitions"} 2000"#))
-    #expect(lines.contains(#"streamsocial_metrics_left_out{of="group_partitions"} 6000"#))
-    #expect(lines.contains(#"streamsocial_metrics_left_out{of="groups"} 100"#))
+    #expect(lines.count { $0.hasPrefix("streamsocial_consumergroup_progress{") } == 1_100 * GroupView.Progress.allCases.count)
     #expect(lines.count { $0.hasPrefix("kafka_topic_partition_leader{") } == 4_009)
-    #expect(lines.count { $0.hasPrefix("kafka_consumergroup_lag{") } == 1)
+    #expect(lines.count { $0.hasPrefix("kafka_consumergroup_lag{") } == 6_001)
     #expect(lines.contains(#"kafka_consumergroup_lag_sum{consumergroup="10000",topic="posts"} 6000"#))
     #expect(lines.contains(#"kafka_topic_partitions{topic="b"} 2000"#))
   }

@@ -57,13 +57,4 @@ import Testing
     cluster.fence(2)
     #expect(health.observe(cluster.next()).model.troubledPartitions.first?.topic == "user-actions")
   }
-
-  @Test func aGroupThatHasEndedDoesNotHideTheLagOfOthers() {
-    var model = Models.healthy()
-    var ended = GroupView(name: "readers", progress: .ended, since: 0)
-    (ended.lag, ended.lagMilliseconds, ended.committedPartitions, ended.members) = (1, 900_000, 1, 0)
-    model.groups.append(ended)
-    #expect(TimelinePoint(model, second: 0).lagMilliseconds == 20)
-    #expect(model.totalLag == 3)
-  }
 }

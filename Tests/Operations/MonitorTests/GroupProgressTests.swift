@@ -2,7 +2,7 @@ import Testing
 
 @testable import Monitor
 
-/// Groups are judged by their progress (Burrow's rules), and their lag has an age.
+/// Groups are judged by their progress (Burrow's rules).
 @Suite struct GroupProgressTests {
   var progress = GroupProgress()
   var at: Int64 = 1_000_000
@@ -103,22 +103,6 @@ import Testing
     #expect(view.progress == .stopped)
   }
 
-  /// Somebody read a topic once, while others continue to write to it.
-  @Test mutating func groupThatReadOnceAndLeftHasEnded() {
-    var view = second(produce: 100, consume: 100)
-    for _ in 0..<20 { view = second(members: 0, produce: 1) }
-    #expect(view.progress == .ended)
-  }
-
-  @Test mutating func lagHasTheAgeOfItsOldestEvent() {
-    for _ in 0..<10 { _ = second(produce: 100, consume: 100) }
-    var view = second(produce: 100)
-    for _ in 0..<4 { view = second(produce: 100) }
-    // The committed offset was the end five seconds ago. The next event was appended within the second after that.
-    #expect(view.lag == 500)
-    #expect(view.lagMilliseconds == 5_000)
-  }
-
   @Test mutating func silentCoordinatorMakesItUnknownNotZero() {
     _ = second(produce: 100)
     at += 1000
@@ -161,7 +145,7 @@ import Testing
   }
 
   /// Share groups, whose members are not known.
-  @Test(arguments: [("Stable", .stalled), ("Empty", .ended), (nil, .unknown)] as [(String?, GroupView.Progress)])
+  @Test(arguments: [("Stable", .stalled), ("Empty", .stopped), (nil, .unknown)] as [(String?, GroupView.Progress)])
   mutating func unknownMembersFollowFromTheState(_ state: String?, _ expected: GroupView.Progress) {
     end = 100
     var view: GroupView?
@@ -195,14 +179,5 @@ import Testing
     #expect(observe([]).count == 1)
     at += 1000
     #expect(observe([]).isEmpty)
-  }
-
-  @Test func historyStaysSmallAndKeepsItsReach() {
-    var history = EndHistory()
-    for second in 0..<10_000 { history.note(Int64(second) * 10, at: Int64(second) * 1000) }
-    // Recent times are exact, and older ones approximate.
-    #expect(history.age(of: 99_980, at: 9_999_000) == 1_000)
-    let far = history.age(of: 50_000, at: 9_999_000) ?? 0
-    #expect(abs(far - 4_999_000) < 100_000)
   }
 }

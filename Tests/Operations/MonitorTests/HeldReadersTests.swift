@@ -49,7 +49,8 @@ import Wire
   @Test(arguments: [(Int64(0), Int64(3)), (3, 0)])
   mutating func markersAndAbortedRecordsAreNoLag(hidden: Int64, lag: Int64) {
     cluster.ends[0] = 10
-    let position = ClusterObservation.Group.Position(topic: "user-actions", partition: 0, committed: 7, hidden: hidden)
+    let unread = UnreadRecord(offset: 7 + hidden, timestamp: nil, isCommitted: false)
+    let position = ClusterObservation.Group.Position(topic: "user-actions", partition: 0, committed: 7, unread: unread)
     var group: GroupView?
     for _ in 0..<20 {
       let observation = cluster.next { $0.groups = [.init(name: "readers", members: 1, positions: [position])] }

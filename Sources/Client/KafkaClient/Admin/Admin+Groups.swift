@@ -31,12 +31,14 @@ public struct GroupDescription: Sendable, Equatable {
     public var committed: Int64
     /// The partition's high watermark. Nil if its leader does not answer.
     public var end: Int64?
-    /// The number of offsets from `committed` on that have only markers and aborted records.
-    var hidden: Int64 = 0
+    /// The log start offset. Nil if it is unknown, or if the group has read everything.
+    var start: Int64?
+    var unread: UnreadRecord?
     /// Only for a share group, whose coordinator counts the lag.
     var share: SharePosition?
-    /// The number of records that the group has not read yet, or that a share group has not finished.
-    public var lag: Int64? { share.map(\.lag) ?? end.map { max(0, $0 - committed - hidden) } }
+    /// The number of records that the group has not read yet, or that a share group has not finished. Deleted
+    /// records do not count.
+    public var lag: Int64? { backlog?.lag }
   }
   public var id: String
   /// Kafka's name of the state, such as `Stable` or `Empty`.
@@ -180,15 +182,9 @@ extension Admin {
   {
     let found = try await coordinator.committedOffsets(of: [group], timeout: timeout).first
     if let error = found?.error { throw .refused(code: error, message: "") }
-    var result = (found?.offsets ?? []).map {
+    let result = (found?.offsets ?? []).map {
       GroupDescription.Position(topic: $0.topic, partition: $0.partition, committed: $0.offset)
     }
-    let ends = try await offsets(
-      of: result.map { TopicPartition($0.topic, PartitionID($0.partition)) }, at: .latest, timeout: timeout)
-    for index in result.indices {
-      result[index].end = ends[TopicPartition(result[index].topic, PartitionID(result[index].partition))]
-    }
-    await findHiddenOffsets(&result, timeout: timeout)
-    return result.sorted { ($0.topic, $0.partition) < ($1.topic, $1.partition) }
+    return try await measure(result, timeout: timeout).sorted { ($0.topic, $0.partition) < ($1.topic, $1.partition) }
   }
 }

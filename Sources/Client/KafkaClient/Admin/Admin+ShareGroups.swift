@@ -85,14 +85,7 @@ extension Admin {
     else { return nil }
     try BrokerError.check(group.errorCode, group.errorMessage)
     let found = try await coordinator.sharePositions(of: [name], timeout: timeout)[name]?.get() ?? []
-    let ends = try await offsets(of: found.map(\.partition), at: .latest, timeout: timeout)
-    let positions = found.compactMap { one in
-      one.start.map {
-        GroupDescription.Position(
-          topic: one.partition.topic, partition: one.partition.partition.rawValue, committed: $0,
-          end: ends[one.partition], share: one)
-      }
-    }
+    let positions = try await measure(found.compactMap { GroupDescription.Position($0) }, timeout: timeout)
     return GroupDescription(
       id: name, state: group.groupState, coordinator: node, members: group.members.map { .init($0) },
       positions: positions, type: GroupDescription.shareType, assignor: group.assignorName,

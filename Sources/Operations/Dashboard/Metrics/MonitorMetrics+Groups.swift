@@ -10,19 +10,13 @@ extension MonitorMetrics {
     var lag: Int64?
   }
 
-  func writeGroups(_ page: inout PrometheusWriter, _ leftOut: inout LeftOut) {
-    let shown = groups.prefix(limits.groups)
-    leftOut.groups = groups.count - shown.count
+  func writeGroups(_ page: inout PrometheusWriter) {
     var partitions: [Row] = []
     var topics: [Row] = []
-    for group in shown {
+    for group in groups {
       let labels = PrometheusLabels("consumergroup", group.name)
       let all = group.partitions ?? []
       topics += Self.topics(of: all, labels)
-      guard partitions.count + all.count <= limits.groupPartitions else {
-        leftOut.groupPartitions += all.count
-        continue
-      }
       for one in all {
         let place = labels.adding("topic", one.topic).adding("partition", "\(one.partition)")
         partitions.append(Row(labels: place, committed: one.committed, lag: one.lag))
@@ -36,18 +30,31 @@ extension MonitorMetrics {
     write(topics, &page, prefix + "lag_sum", "Events that a group has not committed, over a topic's partitions.", \.lag)
 
     page.metric(prefix + "members", .gauge, "Members of a group.")
-    for group in shown {
+    for group in groups {
       if let members = group.members { page.sample(members, PrometheusLabels("consumergroup", group.name)) }
     }
     page.metric(
       "streamsocial_consumergroup_lag_seconds", .gauge, "Age of the oldest event that a group has not committed.")
-    for group in shown {
+    for group in groups {
       if let lag = group.lagMilliseconds { page.sample(lag / 1_000, PrometheusLabels("consumergroup", group.name)) }
+    }
+    page.metric(
+      "streamsocial_consumergroup_missed_records", .gauge, "Offsets that were deleted before a group read them.")
+    for group in groups {
+      if let missed = group.missed { page.sample(missed, PrometheusLabels("consumergroup", group.name)) }
+    }
+    page.metric(
+      "streamsocial_consumergroup_stuck_offset", .gauge,
+      "Offset at which a STALLED or STOPPED group is stuck, in the partition that has waited longest.")
+    for group in groups {
+      guard let stuck = group.stuck, let offset = stuck.unreadOffset else { continue }
+      let labels = PrometheusLabels("consumergroup", group.name).adding("topic", stuck.topic)
+      page.sample(offset, labels.adding("partition", "\(stuck.partition)"))
     }
     page.metric(
       "streamsocial_consumergroup_progress", .gauge,
       "1 for the present verdict on a group, 0 for the others. It depends on the trend of commits and lag, not on a limit.")
-    for group in shown {
+    for group in groups {
       let labels = PrometheusLabels("consumergroup", group.name)
       for progress in GroupView.Progress.allCases {
         page.sample(progress == group.progress ? 1 : 0, labels.adding("progress", progress.rawValue))

@@ -7,7 +7,7 @@ extension MonitorMetrics {
     page.metric(
       "streamsocial_share_overtaken_records", .gauge,
       "Offsets that were deleted ahead of a share group, in topics without a worker.")
-    for group in report.model.groups.prefix(limits.groups) {
+    for group in report.model.groups {
       guard let overtaken = group.overtaken else { continue }
       page.sample(overtaken, PrometheusLabels("group", group.name))
     }

@@ -29,7 +29,7 @@ extension MonitorMetrics {
     for topic in topics {
       let labels = PrometheusLabels("topic", topic.name)
       page.sample(topic.partitions.count, labels)
-      guard rows.count + topic.partitions.count <= limits.topicPartitions else {
+      guard rows.count + topic.partitions.count <= Self.topicPartitionsMax else {
         leftOut += topic.partitions.count
         continue
       }

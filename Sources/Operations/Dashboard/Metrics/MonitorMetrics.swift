@@ -7,44 +7,29 @@ import Monitor
 /// it also work here. Metrics that only this monitor has begin with `streamsocial_`. Unknown values have no sample and
 /// are never zero. So a partition without a committed offset has no lag (`kafka_exporter` reports −1).
 struct MonitorMetrics {
-  /// Limits of a page. Beyond them, whole groups or topics are left out, and `streamsocial_metrics_left_out` counts
-  /// their partitions. Sums over a group's topics stay.
-  struct Limits {
-    var topicPartitions = 5_000
-    var groupPartitions = 5_000
-    var groups = 1_000
-  }
+  /// Beyond this, whole topics are left out, and `streamsocial_metrics_left_out` counts their partitions.
+  static let topicPartitionsMax = 5_000
 
   var report: MonitorReport
   /// All groups with their partitions, by name.
   var groups: [GroupView]
   var version: String
-  var limits = Limits()
 
   func page() -> [UInt8] {
     var page = PrometheusWriter()
-    var leftOut = LeftOut()
     writeCluster(&page)
     writeBrokers(&page)
     writeCanary(&page)
     writeAlerts(&page)
-    leftOut.topicPartitions = writeTopics(&page)
-    writeGroups(&page, &leftOut)
+    let leftOut = writeTopics(&page)
+    writeGroups(&page)
     writeShareGroups(&page)
     writeTransactions(&page)
     writeConsumers(&page)
     writePlatform(&page)
     page.metric("streamsocial_metrics_left_out", .gauge, "Number of items that were left out because the page would be too long, by kind.")
-    page.sample(leftOut.topicPartitions, PrometheusLabels("of", "topic_partitions"))
-    page.sample(leftOut.groupPartitions, PrometheusLabels("of", "group_partitions"))
-    page.sample(leftOut.groups, PrometheusLabels("of", "groups"))
+    page.sample(leftOut, PrometheusLabels("of", "topic_partitions"))
     return page.bytes
-  }
-
-  struct LeftOut {
-    var topicPartitions = 0
-    var groupPartitions = 0
-    var groups = 0
   }
 
   // MARK: - The cluster

@@ -13,7 +13,7 @@ const refreshEvery = 2000;
 const columns = [
   { name: "name", label: "Group", class: "name" },
   { name: "progress", label: "Verdict", width: 25, title: "Based on the trend of commits and lag, not on a limit for the lag" },
-  { name: "lag", label: "Lag", class: "number", width: 10, title: "Events not yet committed" },
+  { name: "lag", label: "Lag", class: "number", width: 10, title: "Events not yet committed, without deleted ones" },
   { name: "seconds", label: "Time lag", class: "number", width: 11, title: "Age of the oldest event not yet committed" },
   { name: "trend", label: "Trend", width: 21, title: "Lag over the last two minutes, and its change per second" },
   { name: "consumed", label: "Reads/s", class: "number", width: 7 },
@@ -23,9 +23,11 @@ const columns = [
 ];
 
 const verdicts = {
-  OK: ["good", "healthy"], WARN: ["warn", "degraded"], STALLED: ["bad", "unavailable"], STOPPED: ["bad", "unavailable"], ENDED: ["idle", "info"], UNKNOWN: ["idle", "unknown"],
+  OK: ["good", "healthy"], WARN: ["warn", "degraded"], STALLED: ["bad", "unavailable"], STOPPED: ["bad", "unavailable"], UNKNOWN: ["idle", "unknown"],
 };
 const verdictOf = (progress) => (Object.hasOwn(verdicts, progress) ? progress : "UNKNOWN");
+/** @type {(group: {progress: string}) => boolean} */
+const isBehind = (group) => !["OK", "UNKNOWN"].includes(verdictOf(group.progress));
 
 const histories = new Map(); // for each group its lags, oldest first; undefined means unknown
 let open; // name of the group whose partitions are shown
@@ -37,14 +39,15 @@ let seen = -1; // sequence of the model that the histories include
 export function showGroups(model, about, now) {
   shown = [model, about, now];
   if (!byId("groups-head").firstChild) tableHead(byId("groups-head"), columns);
-  const groups = model.groups.slice(0, shownMax);
+  const behind = model.groups.filter(isBehind);
+  // If not all fit, those in trouble come first.
+  const groups = model.groups.length <= shownMax ? model.groups : [...behind, ...model.groups.filter((group) => !isBehind(group))].slice(0, shownMax);
   if (model.sequence !== seen) remember(groups, model.sequence);
   setHidden(byId("groups-empty"), groups.length > 0);
   setText(byId("groups-empty"), model.verdict.word === "unknown" ? "Unknown: no broker answers." : "No consumer groups.");
   setHidden(byId("groups-table"), groups.length === 0);
-  const behind = groups.filter((group) => !["OK", "ENDED", "UNKNOWN"].includes(verdictOf(group.progress))).length;
   const rest = model.groups.length - groups.length;
-  setText(byId("groups-summary"), groups.length === 0 ? "" : `${plural(model.groups.length, "group")}${behind ? `, ${behind} not keeping up` : ""}${rest ? `; ${rest} more not shown` : ""}`);
+  setText(byId("groups-summary"), groups.length === 0 ? "" : `${plural(model.groups.length, "group")}${behind.length ? `, ${behind.length} not keeping up` : ""}${rest ? `; ${rest} more not shown` : ""}`);
 
   const rows = groups.flatMap((group) => (group.name === open ? [group, { detailOf: group.name }] : [group]));
   keep(byId("groups-rows"), rows, (row) => (row.detailOf === undefined ? `group ${row.name}` : `detail ${row.detailOf}`),
@@ -72,7 +75,8 @@ function makeRow(group) {
   row.named.name.append(row.toggle);
   row.pill = element("span");
   row.since = element("span", { class: "since" });
-  row.named.progress.append(element("div", { class: "state-line" }, row.pill, row.since));
+  row.trouble = element("div", { class: "since group-trouble" });
+  row.named.progress.append(element("div", { class: "state-line" }, row.pill, row.since), row.trouble);
   row.line = svg("path");
   row.arrow = element("span", { class: "trend-arrow" });
   row.change = element("span");
@@ -87,6 +91,7 @@ function showRow(row, group, now) {
   setAttribute(row.toggle, "aria-expanded", group.name === open);
   setPill(row.pill, ...verdicts[progress], progress);
   setText(row.since, `for ${span(now - group.since)}`);
+  setText(row.trouble, trouble(group));
   setText(named.state, group.state === undefined ? unknown : cut(group.state, 40) + (group.type && group.type !== "classic" ? ` (${cut(group.type, 20)})` : ""));
   setText(named.members, count(group.members));
   setText(named.lag, count(group.lag));
@@ -103,11 +108,28 @@ function showRow(row, group, now) {
   setText(row.change, isKnown(trend) ? `${trend > 0 ? "+" : ""}${rate(trend)}/s` : unknown);
 }
 
-function timeToClear({ timeToClear: time, lag, progress }) {
+/**
+ * Where the group is stuck, and what it has missed.
+ * @param {{stuck?: {topic: string, partition: number, unreadOffset: number}, stuckPartitions?: number, missed?: number}} group
+ * @returns {string}
+ */
+function trouble({ stuck, stuckPartitions = 0, missed }) {
+  const lines = [];
+  if (stuck) lines.push(`${cut(stuck.topic, 60)}-${stuck.partition} at offset ${stuck.unreadOffset}`);
+  if (stuckPartitions > 1) lines.push(`and ${plural(stuckPartitions - 1, "more partition")}`);
+  if (missed) lines.push(`missed ${plural(missed, "deleted event")}`);
+  return lines.join("\n");
+}
+
+function timeToClear({ timeToClear: time, lag, lagTrendPerSecond: trend, progress, stuck }) {
+  if (stuck) return "stuck";
   if (isKnown(time)) return time > 0 && time < 1000 ? "< 1 s" : span(time);
   if (lag === 0) return "0 s";
+  if (!isKnown(lag)) return unknown;
   // A group that reads as fast as others write always has a small lag.
-  return isKnown(lag) ? (progress === "OK" ? "keeps up" : "does not fall") : unknown;
+  if (progress === "OK") return "keeps up";
+  // The total may fall while one partition's lag does not.
+  return trend >= 0 ? "does not fall" : unknown;
 }
 
 function sparkline(lags) {
@@ -133,12 +155,12 @@ function toggle(name) {
   showGroups(...shown);
 }
 
-const detailColumns = ["Partition", "Verdict", "Committed", "End", "Lag", "Lag in time", "Client"];
+const detailColumns = ["Partition", "Verdict", "Committed", "End", "Lag", "Lag in time", "Missed", "Client"];
 
 function makeDetail() {
   const row = element("tr", { class: "detail" });
   const head = element("tr");
-  detailColumns.forEach((name, index) => head.append(element("th", { scope: "col", class: index > 1 && index < 6 ? "number" : undefined, text: name })));
+  detailColumns.forEach((name, index) => head.append(element("th", { scope: "col", class: index > 1 && index < 7 ? "number" : undefined, text: name })));
   detail = { body: element("tbody"), note: element("p", { class: "empty", text: "Loading…" }) };
   const name = open;
   const reset = element("button", { type: "button", class: "small", text: "Reset offsets…", hidden: !shown[1].allowActions, onclick: () => resetOffsets(name) });
@@ -188,7 +210,7 @@ async function load(name) {
   setText(detail.note, all.length > partitionsMax ? `${plural(all.length - partitionsMax, "more partition")} not shown.` : all.length ? "" : "No committed offsets and no members.");
   keep(detail.body, all.slice(0, partitionsMax), (entry) => `${entry.partition} ${entry.topic}`, () => {
     const row = element("tr");
-    for (let index = 0; index < detailColumns.length; index += 1) row.append(element("td", { class: index > 1 && index < 6 ? "number" : index === 0 ? "name" : undefined }));
+    for (let index = 0; index < detailColumns.length; index += 1) row.append(element("td", { class: index > 1 && index < 7 ? "number" : index === 0 ? "name" : undefined }));
     row.pill = element("span");
     row.children[1].append(row.pill);
     return row;
@@ -201,6 +223,7 @@ async function load(name) {
     setText(cells[3], count(entry.end));
     setText(cells[4], count(entry.lag));
     setText(cells[5], lagSpan(entry.lagMilliseconds));
-    setText(cells[6], cut(entry.client ?? entry.member ?? unknown, 80));
+    setText(cells[6], count(entry.missed));
+    setText(cells[7], cut(entry.client ?? entry.member ?? unknown, 80));
   });
 }

@@ -98,7 +98,7 @@ public struct AlertBook: Sendable {
       note(finding, rule, key, at: at)
     }
     // Watched subjects that the rule did not name are well, or unknown if the rule knows nothing at all.
-    for key in watches.keys.sorted() where key.rule == number && !named.contains(key.subject) {
+    for key in watches.keys.filter({ $0.rule == number && !named.contains($0.subject) }).sorted() {
       note(findings == nil ? .unknown() : .well(), rule, key, at: at)
     }
   }

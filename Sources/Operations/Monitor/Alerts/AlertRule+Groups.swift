@@ -6,7 +6,7 @@ extension AlertRule {
     groups(context) { group in
       guard group.progress == .stopped else { return group.progress == .unknown ? .unknown() : .well() }
       return .bad(
-        nil, "\(title(group)) has no members left and commits nothing\(behind(group))",
+        nil, "\(title(group)) has no members and has stopped\(group.stuckText)\(behind(group))",
         "start its consumers, or delete the group if nobody needs it: " + describe(group, context))
     }
   }
@@ -22,11 +22,11 @@ extension AlertRule {
           ? "its next records cannot be downloaded from the bucket: " + context.command("status")
           : waiting + "a worker may hang, or renew its lock on a record again and again: " + describe(group, context)
         return .bad(
-          nil, "\(title(group)) has members and finishes nothing in a partition\(behind(group))\(window)", advice)
+          nil, "\(title(group)) has members and finishes nothing\(group.stuckText)\(behind(group))\(window)", advice)
       }
       return .bad(
-        nil, "\(title(group)) has members and commits nothing new\(behind(group))",
-        waiting + "a consumer may hang, or cannot handle an event; look at the partition that does not move: "
+        nil, "\(title(group)) has members but is stalled\(group.stuckText)\(behind(group))",
+        waiting + "a consumer may hang, or cannot handle that event\(reading(group, context)); find the consumer: "
           + describe(group, context))
     }
   }
@@ -34,9 +34,12 @@ extension AlertRule {
   static func groupLagGrowing(_ context: Context) -> [Finding]? {
     groups(context) { group in
       // Groups that do not commit have their own alerts.
-      if group.progress == .stopped || group.progress == .stalled { return .well() }
-      guard let age = group.lagMilliseconds, let trend = group.lagTrendPerSecond else { return .unknown() }
-      guard age > context.settings.lagMilliseconds, trend > 0 else { return .well() }
+      if group.progress.isStuck { return .well() }
+      // If its events cannot be read, the verdict alone must do.
+      guard let trend = group.lagTrendPerSecond, group.lagMilliseconds != nil || group.progress == .warn else {
+        return .unknown()
+      }
+      guard group.lagMilliseconds ?? .infinity > context.settings.lagMilliseconds, trend > 0 else { return .well() }
       let more = group.isShareGroup ? "add workers" : "add consumers, up to one for each partition"
       return .bad(
         nil, "\(title(group)) falls behind by \(Text.number(trend, digits: 0)) events a second\(behind(group))",
@@ -64,6 +67,13 @@ extension AlertRule {
     guard let lag = group.lag else { return "" }
     let age = group.lagMilliseconds.map { " (\(Phrase.time($0)))" } ?? ""
     return ", \(Phrase.count(Int(clamping: lag), "event")) behind\(age)"
+  }
+
+  /// The command that prints the event at which the group is stuck.
+  private static func reading(_ group: GroupView, _ context: Context) -> String {
+    guard let stuck = group.stuck, let offset = stuck.unreadOffset else { return "" }
+    let topic = Phrase.word(Phrase.clean(stuck.topic))
+    return " (\(context.command("consume \(topic) --partitions \(stuck.partition) --offset \(offset) --num 1")))"
   }
 
   private static func describe(_ group: GroupView, _ context: Context) -> String {

@@ -8,7 +8,7 @@ extension AlertRule {
       guard dropped > 0 else { return .well() }
       return .bad(
         nil, "\(title(group)) has given up \(records(dropped)) without a dead letter",
-        "read its workers' logs\(acknowledgement(group, context)). To keep such records, set a dead-letter topic: "
+        "read its workers' logs\(acknowledgement(context)). To keep such records, set a dead-letter topic: "
           + command(
             "config", group, context,
             " errors.deadletterqueue.topic.name=dlq.NAME errors.deadletterqueue.copy.record.enable=true"))
@@ -23,7 +23,7 @@ extension AlertRule {
       let advice =
         overtaken ?? 0 > 0
         ? "start its workers, or delete the group if nobody needs it"
-        : "add workers if it was behind\(acknowledgement(group, context))"
+        : "add workers if it was behind\(acknowledgement(context))"
       return .bad(
         nil, "retention or a deletion took up to \(records(lost)) before \(title(group)) had finished them",
         "\(advice). Check the retention of its topics: \(command("describe", group, context))")
@@ -52,9 +52,8 @@ extension AlertRule {
     }
   }
 
-  /// Brokers before 0.6 report no `countedSince`. They keep no loss record, and their alerts expire.
-  private static func acknowledgement(_ group: GroupView, _ context: Context) -> String {
-    group.share?.countedSince == nil ? "" : ", and review and acknowledge the loss (\(context.command("losses")))"
+  private static func acknowledgement(_ context: Context) -> String {
+    ", and review and acknowledge the loss (\(context.command("losses")))"
   }
 
   private static func title(_ group: GroupView) -> String { "share group \(Phrase.clean(group.name))" }

@@ -2,14 +2,14 @@ import CommandLineTool
 import Primitives
 
 /// Formats numbers and names for sentences.
-enum Phrase {
+package enum Phrase {
   /// "1 partition", "7 partitions".
   static func count(_ number: Int, _ noun: String) -> String {
     number == 1 ? "1 \(noun)" : "\(Text.grouped(number)) \(noun)s"
   }
 
   /// Milliseconds in one suitable unit: "850 ms", "14 s", "3 min", "5 h", "2 d".
-  static func time(_ milliseconds: Double) -> String {
+  package static func time(_ milliseconds: Double) -> String {
     guard milliseconds.isFinite else { return "an unknown time" }
     return switch milliseconds {
     case ..<1_000: "\(Text.number(milliseconds, digits: milliseconds < 10 ? 1 : 0)) ms"

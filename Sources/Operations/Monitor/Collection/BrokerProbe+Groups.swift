@@ -3,25 +3,27 @@ import Primitives
 import Wire
 
 extension BrokerProbe {
-  /// The largest number of groups to follow for each broker.
-  static var groupsMax: Int { 200 }
-
-  /// The groups that this broker coordinates, with members and positions, and the number of groups left out.
-  func groups(
-    by deadline: ContinuousClock.Instant
-  ) async throws(BrokerError) -> (followed: [ClusterObservation.Group], leftOut: Int) {
-    let answer = try await send(ListGroupsRequest(), timeout: Self.left(until: deadline))
-    guard answer.errorCode == 0 else {
-      throw .refused(code: ErrorCode(rawValue: answer.errorCode) ?? .unknownServerError, message: "")
+  /// The groups that this broker coordinates. Those whose turn it is have their members and positions.
+  func groups(by deadline: ContinuousClock.Instant) async throws(BrokerError) -> [ClusterObservation.Group] {
+    if rotation.needsList {
+      let answer = try await send(ListGroupsRequest(), timeout: Self.left(until: deadline))
+      guard answer.errorCode == 0 else {
+        throw .refused(code: ErrorCode(rawValue: answer.errorCode) ?? .unknownServerError, message: "")
+      }
+      rotation.note(listed: answer.groups)
     }
-    let listed = answer.groups.sorted { $0.groupId < $1.groupId }.prefix(Self.groupsMax)
-    guard !listed.isEmpty else { return ([], 0) }
+    let (due, waiting) = rotation.advance()
     // `ShareWatch` asks for the positions of share groups.
-    let names = listed.filter { !$0.isShareGroup }.map(\.groupId)
-    let described = try await descriptions(of: Array(listed), by: deadline)
+    let names = due.filter { !$0.isShareGroup }.map(\.groupId)
+    let described = try await descriptions(of: due, by: deadline)
     let positions = names.isEmpty ? [:] : try await positions(of: names, by: deadline)
-    let groups = listed.map { Self.group($0, described[$0.groupId], positions[$0.groupId], coordinator: id) }
-    return (groups, answer.groups.count - listed.count)
+    var groups = due.map { Self.group($0, described[$0.groupId], positions[$0.groupId], coordinator: id) }
+    for listed in waiting {
+      var group = Self.group(listed, nil, nil, coordinator: id)
+      group.awaitsTurn = true
+      groups.append(group)
+    }
+    return groups
   }
 
   typealias Membership = (state: String, members: [GroupDescription.Member])

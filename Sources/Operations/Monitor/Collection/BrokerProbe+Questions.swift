@@ -65,12 +65,7 @@ extension BrokerProbe {
     reply.answer.certificateExpiresAt = await certificateExpiry(by: deadline)
     if question.wantsGroups {
       do throws(BrokerError) {
-        let (followed, leftOut) = try await groups(by: deadline)
-        reply.groups = followed
-        if leftOut > 0 {
-          reply.failures.append(
-            "\(leftOut) of broker \(id)'s groups are not followed, only the first \(Self.groupsMax) by name")
-        }
+        reply.groups = try await groups(by: deadline)
       } catch {
         reply.failures.append("groups of broker \(id): \(error.brief)")
       }

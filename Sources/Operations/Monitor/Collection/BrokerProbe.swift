@@ -16,6 +16,7 @@ actor BrokerProbe {
   private(set) var answeredAt: ContinuousClock.Instant?
   /// The broker has closed the connection since the last round. Reported once.
   private var wasCutOff = false
+  var rotation = GroupRotation()
 
   /// `id` is −1 for a bootstrap server whose id is unknown.
   init(id: Int32, address: ServerAddress) {

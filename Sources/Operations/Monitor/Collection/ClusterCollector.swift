@@ -56,6 +56,7 @@ actor ClusterCollector {
   private let controllers: ControllerCertificates
   private let transactions = TransactionWatch()
   private let shares = ShareWatch()
+  private let unread = UnreadWatch()
   private let growth = GrowthWatch()
   private var replicationFactors: [String: Int] = [:]
   private var pace: Pace { Pace(brokers: probes.count) }
@@ -128,7 +129,7 @@ actor ClusterCollector {
     let holders = observation.metadata?.replicaHolders
     observation.storage.merge(storageReports.filter { holders?.contains($0.key) != false }) { new, _ in new }
     storageReports = observation.storage
-    observation = await transactions.complete(observation, probes: probes, isOnlyLook: confirms, by: deadline)
+    observation = await transactions.complete(observation, isOnlyLook: confirms, by: deadline)
     observation.wasStarved = starvation.end()
     (observation.metrics, observation.metricsFailures) = await pages.value
     observation.platform = await users.value
@@ -142,6 +143,7 @@ actor ClusterCollector {
     for id in observation.outsiders where probes.removeValue(forKey: id) === lastAnswering { lastAnswering = nil }
     if let metadata = observation.metadata { await farewells.update(metadata, observation.extents ?? []) }
     observation.note(await sharePositions.value)
+    observation = await unread.complete(observation, now: now, by: max(deadline, .now + share))
     observation.at = now()
     return observation
   }

@@ -97,6 +97,7 @@ public final class MonitorService: MonitorSource {
       state.timeline.record(model, partitions: map, fired: changes.filter { $0.state == .firing })
       var report = MonitorReport(model: model, partitions: map, timeline: state.timeline.timeline, alerts: alerts)
       report.extents = observation.extents ?? []
+      report.awaitsGroups = state.health.groupProgress.awaitsGroups
       state.latest = report
       return (report, changes, state.subscribers)
     }

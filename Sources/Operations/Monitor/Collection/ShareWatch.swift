@@ -13,7 +13,8 @@ actor ShareWatch {
   func positions(
     in observation: ClusterObservation, by deadline: ContinuousClock.Instant
   ) async -> (found: Positions, failures: [String]) {
-    let asked = Dictionary(grouping: (observation.groups ?? []).filter(\.isShareGroup)) { $0.coordinator ?? -1 }
+    let due = (observation.groups ?? []).filter { $0.isShareGroup && !$0.awaitsTurn }
+    let asked = Dictionary(grouping: due) { $0.coordinator ?? -1 }
     probes = probes.filter { asked[$0.key] != nil }
     return await withTaskGroup(of: (Positions, [String]).self) { tasks in
       for (id, groups) in asked {

@@ -18,7 +18,7 @@ public struct ClusterHealth: Sendable {
   let startRounds: Int
   var brokers: [Int32: BrokerMemory] = [:]
   var partitionHealth = PartitionHealth()
-  var groupProgress = GroupProgress()
+  var groupProgress: GroupProgress
   private var heldReaders = HeldReaders()
   var traffic: Traffic
   /// Without the replicas that moves are still copying.
@@ -57,6 +57,7 @@ public struct ClusterHealth: Sendable {
     self.commands = commands
     self.startRounds = startRounds
     self.quorumPatience = quorumPatience
+    groupProgress = GroupProgress(limits: limits)
     traffic = Traffic(unaccountedTopics: unaccountedTopics)
   }
 

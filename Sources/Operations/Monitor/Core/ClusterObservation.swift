@@ -29,6 +29,8 @@ public struct ClusterObservation: Sendable, Equatable {
     public var end: Int64
     /// Where readers of committed records stop. Nil if not requested in this round.
     public var stable: Int64?
+
+    var place: ClusterHealth.TopicPartition { .init(topic: topic, partition: partition) }
   }
 
   public struct Group: Sendable, Equatable {
@@ -38,10 +40,12 @@ public struct ClusterObservation: Sendable, Equatable {
       public var committed: Int64
       public var member: String?
       public var client: String?
-      /// The number of offsets from `committed` on that have only markers and aborted records.
-      public var hidden: Int64 = 0
+      /// The first record from `committed` on. Nil if it has not been fetched.
+      var unread: UnreadRecord?
       /// Only for a share group, whose `committed` is its start: the unfinished records. Nil if unknown.
       public var lag: Int64?
+
+      var place: ClusterHealth.TopicPartition { .init(topic: topic, partition: partition) }
     }
 
     public var name: String
@@ -60,6 +64,8 @@ public struct ClusterObservation: Sendable, Equatable {
     var clients: [String: String] = [:]
     /// The topics of which a share group's members have partitions.
     var assignedTopics: Set<String> = []
+    /// The group was listed, but its members and offsets were not requested in this round.
+    var awaitsTurn = false
   }
 
   /// A broker's log directories (DescribeLogDirs).

@@ -64,12 +64,12 @@ struct Judgement {
     found += canary(facts)
     found += disks(facts)
     found += settings(facts)
-    for group in facts.groups where group.progress == .stalled || group.progress == .stopped {
+    for group in facts.groups where group.progress.isStuck {
       let lag = group.lag.map { ", \(count(Int(clamping: $0), "event")) behind" } ?? ""
       found.append(
         Finding(
           code: "group-stalled", subject: group.name, severity: .info,
-          text: "group \(group.name) is \(group.progress.rawValue)\(lag)", word: .healthy))
+          text: "group \(group.name) is \(group.progress.rawValue)\(group.stuckText)\(lag)", word: .healthy))
     }
     for transaction in facts.transactions where transaction.isTooLong(at: facts.at, facts.limits) {
       found.append(

@@ -7,6 +7,8 @@ public struct MonitorReport: Sendable, Equatable {
   public var alerts: AlertList
   /// Start and end offsets of partitions whose leaders answered in this round.
   public var extents: [ClusterObservation.Extent] = []
+  /// Whether some groups still wait for their first turn, because the cluster has so many.
+  public var awaitsGroups = false
 }
 
 /// The source of reports: the monitor, or a replacement in tests.

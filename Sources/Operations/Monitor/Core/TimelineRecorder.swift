@@ -92,6 +92,7 @@ extension TimelinePoint {
       errorsPerSecond = errors.reduce(0) { $0 + $1.perSecond }
     }
     // If some lags are unknown, the largest known one could be too small, so show none.
-    lagMilliseconds = model.hidesLag ? nil : model.readingGroups.compactMap(\.lagMilliseconds).max()
+    let isUnknown = model.hidesLag || model.groups.contains { $0.lag ?? 0 > 0 && $0.lagMilliseconds == nil }
+    lagMilliseconds = isUnknown ? nil : model.groups.compactMap(\.lagMilliseconds).max()
   }
 }

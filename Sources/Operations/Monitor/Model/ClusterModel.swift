@@ -71,13 +71,8 @@ public struct ClusterModel: Codable, Sendable, Equatable {
   /// Events that groups have not committed. Nil if the lag of a group is unknown, or if there are no groups.
   var totalLag: Int64? {
     guard !hidesLag else { return nil }
-    let known = readingGroups.compactMap(\.lag)
+    let known = groups.compactMap(\.lag)
     return known.isEmpty ? nil : known.reduce(0, +)
-  }
-
-  /// Without groups that read something and left. Their lag grows forever, and would hide that of the others.
-  var readingGroups: [GroupView] {
-    groups.filter { group in group.progress != .ended || (consumers ?? []).contains { $0.group ?? $0.name == group.name } }
   }
 
   /// Whether the lag of a group is unknown, so that the total is unknown, too.

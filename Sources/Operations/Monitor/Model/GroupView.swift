@@ -7,16 +7,16 @@ public struct GroupView: Codable, Sendable, Equatable {
   public enum Progress: String, Codable, Sendable, CaseIterable {
     /// The lag falls, or there is none.
     case ok = "OK"
-    /// Commits move, but the lag never falls within the window.
+    /// Commits move, but the lag never falls within the window, or it grows beyond the limit of `GroupLagGrowing`.
     case warn = "WARN"
     /// The group has members and a lag, but its commits have not moved for longer than the last ten took.
     case stalled = "STALLED"
-    /// The same without members, after steady work.
+    /// The same without members.
     case stopped = "STOPPED"
-    /// No members, and never steady work: somebody read something and left.
-    case ended = "ENDED"
     /// Not enough data yet, or its coordinator did not answer.
     case unknown = "UNKNOWN"
+
+    var isStuck: Bool { self == .stalled || self == .stopped }
   }
 
   public var name: String
@@ -29,10 +29,13 @@ public struct GroupView: Codable, Sendable, Equatable {
   public var members: Int?
   /// The number of partitions with committed offsets. Absent if its coordinator did not answer.
   public var committedPartitions: Int?
-  /// Uncommitted events in all partitions with a committed offset. Also absent if there are none.
+  /// Uncommitted events in all partitions with a committed offset. Also absent if there are none. Deleted events do
+  /// not count.
   public var lag: Int64?
-  /// The age of the oldest uncommitted event, from the history of end offsets. Milliseconds.
+  /// The age of the oldest uncommitted event, by its timestamp. Milliseconds.
   public var lagMilliseconds: Double?
+  /// The offsets that were deleted before the group read them, until it commits beyond them.
+  public var missed: Int64?
   /// The change of `lag` per second over the last minute. Negative if the group catches up.
   public var lagTrendPerSecond: Double?
   public var consumedPerSecond: Double?
@@ -41,12 +44,15 @@ public struct GroupView: Codable, Sendable, Equatable {
   public var timeToClear: Double?
   public var progress: Progress
   public var since: Int64
+  /// Of a STALLED or STOPPED group, the partition that has waited longest.
+  public var stuck: Partition?
+  /// The number of such partitions. Absent if there are none.
+  public var stuckPartitions: Int?
   /// Sorted by topic and partition. Absent in the model, present in `/api/v1/groups/{name}`.
   public var partitions: [Partition]?
   /// Only for a share group, and only in the model. Apache Kafka does not report this.
   public var share: ShareView?
-  /// Only for a share group, and only in the model: its unfinished offsets below the logs' starts, at most, in topics
-  /// without a worker.
+  /// Only for a share group: `missed` in topics without a worker.
   public var overtaken: Int64?
 
   public struct Partition: Codable, Sendable, Equatable {
@@ -57,9 +63,22 @@ public struct GroupView: Codable, Sendable, Equatable {
     public var end: Int64?
     public var lag: Int64?
     public var lagMilliseconds: Double?
+    /// The offset of the oldest uncommitted event. Absent if there is none.
+    public var unreadOffset: Int64?
+    public var missed: Int64?
     public var member: String?
     public var client: String?
     public var progress: Progress
+
+    var place: ClusterHealth.TopicPartition { .init(topic: topic, partition: partition) }
+  }
+
+  /// Such as " in orders-3 at offset 5160". Empty if the group is not stuck.
+  var stuckText: String {
+    guard let stuck, let offset = stuck.unreadOffset else { return "" }
+    let others = (stuckPartitions ?? 1) - 1
+    return " in \(Phrase.clean(stuck.topic))-\(stuck.partition) at offset \(offset)"
+      + (others > 0 ? " and in \(Phrase.count(others, "more partition"))" : "")
   }
 
   /// Whether its position is unknown, because its coordinator did not answer.

@@ -167,9 +167,10 @@ public struct TopScreen: Sendable {
   }
 
   private func alerts(_ alerts: AlertList, at: Int64) -> [TopText] {
-    alerts.firing.flatMap { alert -> [TopText] in
+    let ofBrokers = alerts.firing.filter { $0.subject?.hasPrefix("broker ") == true }
+    return alerts.firing.flatMap { alert -> [TopText] in
       // When a rack fails, the first of its brokers stands for all.
-      let alike = alerts.firing.filter { $0.name == alert.name && $0.state == alert.state && $0.subject?.hasPrefix("broker ") == true }
+      let alike = ofBrokers.filter { $0.name == alert.name && $0.state == alert.state }
       let others = alike.count > 3 ? alike.dropFirst() : []
       if others.contains(where: { $0.id == alert.id }) { return [] }
       let severity = alert.state == .recovered ? .info : alert.severity
@@ -206,7 +207,9 @@ public struct TopScreen: Sendable {
 
   private func groups(_ model: ClusterModel) -> [TopText] {
     guard !model.groups.isEmpty else { return [] }
-    var table = TopTable(["GROUP", "VERDICT", "STATE", ">MEMBERS", ">LAG", ">BEHIND", ">TREND/S", ">DONE IN"])
+    let hasMissed = model.groups.contains { $0.missed ?? 0 > 0 }
+    let headings = ["GROUP", "VERDICT", "STATE", ">MEMBERS", ">LAG", ">BEHIND", ">TREND/S", ">DONE IN"]
+    var table = TopTable(headings + (hasMissed ? [">MISSED"] : []))
     let worst = model.groups.sorted { a, b in
       let ranks = (Self.rank(a.progress), Self.rank(b.progress))
       return ranks.0 == ranks.1 ? (a.lag ?? -1, b.name) > (b.lag ?? -1, a.name) : ranks.0 > ranks.1
@@ -214,18 +217,20 @@ public struct TopScreen: Sendable {
     for group in worst {
       let style: Terminal.Style? =
         switch group.progress {
-        case .ok, .ended, .unknown: nil
+        case .ok, .unknown: nil
         case .warn: .yellow
         case .stalled, .stopped: .red
         }
       let trend = group.lagTrendPerSecond.map { ($0 > 0 ? "+" : "") + Text.number($0, digits: 1) } ?? "?"
+      let done = group.progress.isStuck ? "stuck" : group.timeToClear.map { Phrase.time($0) } ?? "?"
+      let missed = hasMissed ? [Self.count(group.missed.map { Int(clamping: $0) })] : []
       table.add(
         [
           group.name, group.progress.rawValue, group.state ?? "?", Self.count(group.members),
           group.lag.map { Text.grouped(Int(clamping: $0)) } ?? "?",
           group.lagMilliseconds.map { Phrase.time($0) } ?? "?", trend,
-          group.lag == 0 ? "" : group.timeToClear.map { Phrase.time($0) } ?? "?",
-        ], style)
+          group.lag == 0 ? "" : done,
+        ] + missed, style)
     }
     return table.lines(width: width)
   }
@@ -247,7 +252,7 @@ public struct TopScreen: Sendable {
     case .stalled: 3
     case .warn: 2
     case .unknown: 1
-    case .ok, .ended: 0
+    case .ok: 0
     }
   }
 

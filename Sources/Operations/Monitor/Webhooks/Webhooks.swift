@@ -7,8 +7,9 @@ import Synchronization
 /// caller never waits. If a receiver rejects a message finally (4xx, or a redirect), it is dropped. Redirects are not
 /// followed.
 public final class Webhooks: Sendable {
-  /// The largest queue for one URL. When it is full, the oldest messages are dropped.
-  static let queueMax = 100
+  /// The largest queue for one URL. When it is full, the oldest messages are dropped. One outage can stop
+  /// thousands of groups, and each has an alert.
+  static let queueMax = 50_000
   /// The number of tries for one delivery, over about ten minutes.
   static let triesMax = 15
   static let patience = Duration.seconds(5)
@@ -40,12 +41,13 @@ public final class Webhooks: Sendable {
 
   init(
     _ targets: [WebhookTarget], key: @escaping @Sendable () -> [UInt8], authorities: String? = nil,
-    say: @escaping @Sendable (String) -> Void = { _ in }, pause: @escaping @Sendable (Int) -> Duration
+    say: @escaping @Sendable (String) -> Void = { _ in }, queueMax: Int = Webhooks.queueMax,
+    pause: @escaping @Sendable (Int) -> Duration
   ) {
     var queues: [AsyncStream<WebhookDelivery>.Continuation] = []
     var streams: [(WebhookTarget, AsyncStream<WebhookDelivery>)] = []
     for target in targets {
-      let (stream, queue) = AsyncStream<WebhookDelivery>.makeStream(bufferingPolicy: .bufferingNewest(Self.queueMax))
+      let (stream, queue) = AsyncStream<WebhookDelivery>.makeStream(bufferingPolicy: .bufferingNewest(queueMax))
       queues.append(queue)
       streams.append((target, stream))
     }

@@ -20,7 +20,7 @@ enum ConsumerGroups {
   static let groups = Positional("GROUP", help: "The groups", kind: .group, repeats: true, aliases: aliases)
 
   static let list: Command = Command(
-    "list", aliases: ["ls"], summary: "List all consumer groups and share groups",
+    "list", aliases: ["ls"], summary: "List all consumer groups and share groups with their lag",
     options: SharedOptions.connection + [SharedOptions.output.spec],
     examples: [Example("streamsocial groups list", "one line for each group")]
   ) { arguments in
@@ -38,26 +38,30 @@ enum ConsumerGroups {
         .refused(code: .leaderNotAvailable, message: "groups may be missing: __consumer_offsets-\($0.id) has no leader")
       }
     }
-    if !groups.isEmpty || failure == nil { show(groups, arguments) }
+    let positions = await admin.positions(of: groups, timeout: timeout)
+    if !groups.isEmpty || failure == nil { show(groups, positions, arguments) }
     if let failure { throw failure }
     return .success
   }
 
-  private static func show(_ groups: [GroupListing], _ arguments: Arguments) {
+  private static func show(_ groups: [GroupListing], _ positions: [String: Admin.Positions], _ arguments: Arguments) {
     if arguments[SharedOptions.output] == "json" {
       Terminal.print(
         JSON.array(
-          groups.map {
-            [
-              "id": .string($0.id), "state": .string($0.state), "type": .string($0.type),
-              "coordinator": .integer(Int($0.coordinator)),
+          groups.map { group in
+            let fields: [(String, JSON)] = [
+              ("id", .string(group.id)), ("state", .string(group.state)), ("type", .string(group.type)),
+              ("coordinator", .integer(Int(group.coordinator))),
             ]
+            return JSON.object(fields + LagFigures(positions[group.id]).fields)
           }
         ).text())
       return
     }
-    var table = Table(["GROUP", "STATE", "TYPE", ">COORDINATOR"])
-    for group in groups { table.add([group.id, group.state, group.type, "\(group.coordinator)"]) }
+    var table = Table(["GROUP", "STATE", "TYPE", ">COORDINATOR"] + LagFigures.headings)
+    for group in groups {
+      table.add([group.id, group.state, group.type, "\(group.coordinator)"] + LagFigures(positions[group.id]).cells)
+    }
     Terminal.print(
       groups.isEmpty
         ? "There are no consumer groups. To create one: \(SharedOptions.place(arguments).command("consume TOPIC --group readers"))"
@@ -150,16 +154,14 @@ enum ConsumerGroups {
         + "members \(group.members.count)  lag \(known.reduce(0, +))\(unknown)  type \(group.type)"
         + (group.assignor.map { "  assignor \($0)" } ?? "")
     ]
-    var table = Table(["TOPIC", ">PARTITION", ">COMMITTED", ">END", ">LAG", "MEMBER", "CLIENT", "HOST"])
+    var table = Table(["TOPIC", ">PARTITION", ">COMMITTED", ">END"] + LagFigures.headings + ["MEMBER", "CLIENT", "HOST"])
     for position in group.positions {
       let owner = group.members.first { member in
         member.partitions.contains { $0.topic == position.topic && $0.partition.rawValue == position.partition }
       }
-      table.add([
-        position.topic, "\(position.partition)", "\(position.committed)", position.end.map { "\($0)" } ?? "?",
-        position.lag.map { "\($0)" } ?? "?", owner.map { $0.instanceID ?? $0.id } ?? "-", owner?.clientID ?? "",
-        owner?.host ?? "",
-      ])
+      let offsets = [position.topic, "\(position.partition)", "\(position.committed)", position.end.map { "\($0)" } ?? "?"]
+      let reader = [owner.map { $0.instanceID ?? $0.id } ?? "-", owner?.clientID ?? "", owner?.host ?? ""]
+      table.add(offsets + LagFigures([position]).cells + reader)
     }
     // Also show partitions without a committed offset, and members without a partition.
     for member in group.members {
@@ -168,15 +170,16 @@ enum ConsumerGroups {
       }
       for partition in rest {
         table.add([
-          partition.topic, "\(partition.partition)", "-", "-", "-", member.instanceID ?? member.id, member.clientID,
-          member.host,
+          partition.topic, "\(partition.partition)", "-", "-", "-", "-", "-", member.instanceID ?? member.id,
+          member.clientID, member.host,
         ])
       }
       if member.partitions.isEmpty {
-        table.add(["-", "-", "-", "-", "-", member.instanceID ?? member.id, member.clientID, member.host])
+        table.add(["-", "-", "-", "-", "-", "-", "-", member.instanceID ?? member.id, member.clientID, member.host])
       }
     }
     if !table.rows.isEmpty { lines += ["", table.rendered()] }
+    lines += LagFigures(group.positions).note.flatMap { ["", $0] }
     if let names = uncommitted?.map({ "\($0)" }), !names.isEmpty {
       lines += ["", "The lag excludes partitions without a committed offset: \(names.joined(separator: ", "))"]
     }
@@ -185,6 +188,14 @@ enum ConsumerGroups {
 
   private static func json(_ partitions: [TopicPartition]) -> JSON {
     .array(partitions.map { ["topic": .string($0.topic), "partition": .integer(Int($0.partition.rawValue))] })
+  }
+
+  private static func json(_ topic: String, _ partition: Int32, _ position: GroupDescription.Position?) -> JSON {
+    let fields: [(String, JSON)] = [
+      ("topic", topic.json), ("partition", partition.json), ("committed", (position?.committed).json),
+      ("end", (position?.end).json),
+    ]
+    return .object(fields + LagFigures(position.map { [$0] }).fields)
   }
 
   /// `uncommitted` is a field of its own, because scripts add up the numbers in a consumer group's `offsets`.
@@ -201,16 +212,8 @@ enum ConsumerGroups {
           ]
         }),
       "offsets": .array(
-        group.positions.map {
-          [
-            "topic": .string($0.topic), "partition": .integer(Int($0.partition)),
-            "committed": .integer(Int($0.committed)), "end": $0.end.json,
-            "lag": $0.lag.json,
-          ]
-        }
-          + group.partitionsWithoutStart.map {
-            ["topic": $0.topic.json, "partition": $0.partition.rawValue.json, "committed": .null, "end": .null, "lag": .null]
-          }),
+        group.positions.map { json($0.topic, $0.partition, $0) }
+          + group.partitionsWithoutStart.map { json($0.topic, $0.partition.rawValue, nil) }),
       "uncommitted": uncommitted.map { json($0) } ?? JSON.null,
     ]
   }

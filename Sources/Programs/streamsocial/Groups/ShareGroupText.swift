@@ -5,11 +5,13 @@ import Primitives
 /// A share group as text for people. Several members may read one partition, so they have a table of their own.
 enum ShareGroupText {
   static func text(_ group: GroupDescription) -> String {
-    var partitions = Table(["TOPIC", ">PARTITION", ">START", ">END", ">LAG"])
+    var partitions = Table(["TOPIC", ">PARTITION", ">START", ">END"] + LagFigures.headings)
     for one in group.positions {
-      partitions.add([one.topic, "\(one.partition)", "\(one.committed)", figure(one.end), figure(one.lag)])
+      partitions.add([one.topic, "\(one.partition)", "\(one.committed)", figure(one.end)] + LagFigures([one]).cells)
     }
-    for one in group.partitionsWithoutStart { partitions.add([one.topic, "\(one.partition)", "-", "-", "?"]) }
+    for one in group.partitionsWithoutStart {
+      partitions.add([one.topic, "\(one.partition)", "-", "-"] + LagFigures(nil).cells)
+    }
     var members = Table(["MEMBER", "CLIENT", "HOST", "PARTITIONS"])
     for member in group.members {
       let assigned = member.partitions.map { "\($0)" }.joined(separator: ",")
@@ -18,7 +20,8 @@ enum ShareGroupText {
     let head =
       "\(group.id)  \(group.state)  coordinator \(group.coordinator)  members \(group.members.count)  "
       + "lag \(lag(group))  type \(group.type)"
-    return ([head] + [partitions, members].filter { !$0.rows.isEmpty }.map { $0.rendered() }).joined(separator: "\n\n")
+    let tables = [partitions, members].filter { !$0.rows.isEmpty }.map { $0.rendered() }
+    return ([head] + tables + LagFigures(group.positions).note).joined(separator: "\n\n")
   }
 
   private static func lag(_ group: GroupDescription) -> String {

@@ -76,7 +76,7 @@ enum Top {
   }
 
   /// Prints the second report, because the first has no rates. If the verdict is still unknown, waits for up to three
-  /// more.
+  /// more. In a cluster with thousands of groups, waits for their turns up to the tenth report.
   private static func snapshot(_ monitor: MonitorService, asJSON: Bool, end: AsyncStream<Void>) async -> ExitCode {
     let reports = AsyncStream<MonitorReport>.makeStream()
     let subscription = monitor.subscribe { reports.continuation.yield($0) }
@@ -92,6 +92,7 @@ enum Top {
     for await report in reports.stream {
       let model = report.model
       guard model.sequence >= 2, model.verdict.word != .unknown || model.sequence >= 5 else { continue }
+      guard !report.awaitsGroups || model.sequence >= 10 else { continue }
       let screen = TopScreen(
         width: Terminal.outputIsTerminal ? Terminal.width : 120, height: 1_000,
         coloured: Terminal.outputHasColour)

@@ -178,7 +178,7 @@ enum Models {
     } unknown: {
       $0.groups[0].progress = .unknown
     },
-    Trouble("GroupStalled", "group analytics", says: "commits nothing new") {
+    Trouble("GroupStalled", "group analytics", says: "has members but is stalled") {
       $0.groups[0].progress = .stalled
     } unknown: {
       $0.groups[0].progress = .unknown
@@ -188,6 +188,7 @@ enum Models {
       $0.groups[0].lagMilliseconds = 90_000
       $0.groups[0].lagTrendPerSecond = 250
     } unknown: {
+      $0.groups[0].progress = .unknown
       $0.groups[0].lagMilliseconds = nil
     },
     Trouble("RecordsGivenUp", "group analytics", says: "has given up 2 records without a dead letter") {

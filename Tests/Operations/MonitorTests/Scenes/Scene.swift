@@ -123,10 +123,13 @@ struct Scene {
     observation.groups = ["analytics", "notifications", name == .hostile ? Self.hostileName : "search-index"].map {
       group in
       let committed = group == "notifications" ? stuckAt ?? end - 20 : end - 20
+      // Each partition gets about 800 events a second.
+      let writtenAt = cluster.at - (end - committed) * 1_000 / 800
+      let unread = UnreadRecord(offset: committed, timestamp: writtenAt, isCommitted: true)
       let positions = (0..<3).map { partition in
         ClusterObservation.Group.Position(
           topic: written.last?.name ?? "", partition: partition, committed: committed, member: "member-\(partition)",
-          client: name == .hostile ? Self.hostileName : "rdkafka")
+          client: name == .hostile ? Self.hostileName : "rdkafka", unread: unread)
       }
       return .init(name: group, state: "Stable", coordinator: 1, members: 3, positions: positions, type: "classic")
     }

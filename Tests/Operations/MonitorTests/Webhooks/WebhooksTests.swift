@@ -81,7 +81,7 @@ struct WebhooksTests {
     let receiver = try #require(WebhookReceiver())
     let dead = try #require(WebhookTarget("http://127.0.0.1:1/"))
     let alive = try #require(WebhookTarget("http://127.0.0.1:\(receiver.port)/"))
-    let webhooks = Webhooks([dead, alive], key: { [] }, pause: { _ in .seconds(3_600) })
+    let webhooks = Webhooks([dead, alive], key: { [] }, queueMax: 100, pause: { _ in .seconds(3_600) })
     defer { webhooks.stop() }
     for number in 1...5 { webhooks.send([Self.alert("a\(number)")], model: Models.healthy()) }
     #expect(await Self.take(5, of: receiver).count == 5)

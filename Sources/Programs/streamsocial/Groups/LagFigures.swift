@@ -1,0 +1,42 @@
+import JSON
+import KafkaClient
+import Monitor
+import Primitives
+
+/// The lag of one or more partitions, as the commands show it. Nil values are unknown.
+struct LagFigures {
+  static let headings = [">LAG", ">BEHIND", ">MISSED"]
+
+  private var lag: Int64?
+  /// The age of the oldest unread record.
+  private var milliseconds: Int64?
+  private var missed: Int64?
+  private let isEmpty: Bool
+
+  /// `positions` is nil if they are unknown.
+  init(_ positions: [GroupDescription.Position]?) {
+    isEmpty = positions?.isEmpty == true
+    guard let positions, !positions.isEmpty else { return }
+    let now = WallClock.milliseconds
+    func all(_ value: (Backlog) -> Int64?) -> [Int64]? {
+      let known = positions.compactMap { $0.backlog.flatMap(value) }
+      return known.count == positions.count ? known : nil
+    }
+    lag = all { $0.lag }?.reduce(Int64(0)) { $0.adding(clamping: $1) }
+    milliseconds = all { $0.age(at: now) }?.max()
+    missed = all { $0.missed }?.reduce(Int64(0)) { $0.adding(clamping: $1) }
+  }
+
+  /// The cells under `headings`.
+  var cells: [String] {
+    let known = [lag.map { "\($0)" }, milliseconds.map { Phrase.time(Double($0)) }, missed.map { "\($0)" }]
+    return known.map { $0 ?? (isEmpty ? "-" : "?") }
+  }
+
+  var fields: [(String, JSON)] { [("lag", lag.json), ("lag_ms", milliseconds.json), ("missed", missed.json)] }
+
+  /// Explains the column, if it matters.
+  var note: [String] {
+    missed ?? 0 > 0 ? ["MISSED counts the offsets that were deleted before the group read them."] : []
+  }
+}
