@@ -50,6 +50,51 @@ def test_a_groups_offsets_are_changed(cli, topic):
     assert set(committed(cli, group).values()) == {3}
 
 
+def test_single_partitions_are_shifted_and_a_file_rolls_them_back(cli, topic, tmp_path):
+    produced(cli, topic)
+    cli("groups", "seek", topic, "--to", "1", "--topics", topic)
+    saved = tmp_path / "offsets.csv"
+    saved.write_text(cli("groups", "export", topic).text)
+    assert saved.read_text() == f"{topic},0,1\n{topic},1,1\n{topic},2,1\n"
+    cli("groups", "seek", topic, "--topics", f"{topic}:1,2", "--shift-by", "1")
+    cli("groups", "seek", topic, "--topics", f"{topic}:0", "--shift-by", "-5")
+    assert list(committed(cli, topic).values()) == [0, 2, 2]
+    cli("groups", "seek", topic, "--from-file", saved)
+    assert list(committed(cli, topic).values()) == [1, 1, 1]
+
+
+def test_a_seek_with_a_mistake_changes_nothing(cli, topic, tmp_path):
+    produced(cli, topic)
+    cli("groups", "seek", topic, "--to", "1", "--topics", f"{topic}:0")
+    (tmp_path / "cut.csv").write_text(f"{topic},0,2\n{topic},1")
+    (tmp_path / "twice.csv").write_text(f"{topic},0,2\n{topic},0,3\n")
+    for words, error in (
+        (("--topics", f"{topic}:0,3", "--to", "end"), "has no partition 3"),
+        (("--topics", f"{topic}:", "--to", "end"), "--topics must"),
+        (("--topics", topic, "--shift-by", "1"), f"no offset in {topic}-1"),
+        (("--to", "end", "--shift-by", "1"), "exactly one of"),
+        (("--from-file", tmp_path / "cut.csv"), "line 2: expected"),
+        (("--from-file", tmp_path / "twice.csv"), "listed twice"),
+    ):
+        refused = cli("groups", "seek", topic, *words, may_fail=True)
+        assert refused.code != 0 and error in refused.error
+    assert committed(cli, topic) == {(topic, 0): 1}
+
+
+@pytest.mark.long
+@pytest.mark.kafka_tools
+def test_kafkas_tool_reads_and_writes_the_same_offsets_file(cluster, cli, topic, kafka_tools, tmp_path):
+    produced(cli, topic)
+    cli("groups", "seek", topic, "--to", "1", "--topics", topic)
+    saved = tmp_path / "offsets.csv"
+    saved.write_text(cli("groups", "export", topic).text)
+    reset = ("--bootstrap-server", cluster.bootstrap, "--group", f"{topic}-copy", "--reset-offsets")
+    tool = kafka_tools.start("kafka-consumer-groups", *reset, "--from-file", saved, "--dry-run", "--export")
+    saved.write_text(kafka_tools.finish(tool).stdout_text)
+    cli("groups", "seek", f"{topic}-copy", "--from-file", saved)
+    assert committed(cli, f"{topic}-copy") == committed(cli, topic)
+
+
 def test_a_new_group_starts_at_the_given_offsets(cli, topic):
     produced(cli, topic)
     refused = cli("groups", "seek", f"{topic}-new", "--to", "end", may_fail=True)
@@ -78,6 +123,8 @@ def test_members_are_shown_and_not_disturbed(cluster, cli, topic):
         for words in (("seek", group, "--to", "start"), ("delete", group)):
             refused = cli("groups", *words, may_fail=True)
             assert refused.code == 1 and "members" in refused.error
+        dry = cli("groups", "seek", group, "--to", "start", "--dry-run", may_fail=True)
+        assert dry.code == 1 and "AFTER" in dry.text and "has members (somebody)" in dry.error
         assert committed(cli, group) == before
     finally:
         member.close()

@@ -12,7 +12,7 @@ from support.paths import PROGRAM
 pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
 
 
-def test_the_guides_commands_have_their_effects(start_cluster):
+def test_the_guides_commands_have_their_effects(start_cluster, tmp_path):
     cluster = start_cluster(brokers=1, options=["--secure"])
 
     def paste(*lines):
@@ -23,7 +23,7 @@ def test_the_guides_commands_have_their_effects(start_cluster):
     assert "hello" in paste("streamsocial topics create posts", "echo hello | streamsocial produce posts", consume)
     describe, reset, configure, delete = blocks("guides/consumer-groups.md", "sh")
     assert "lag 0" in paste(describe)
-    assert "lag 1" in paste(reset, describe)
+    assert "lag 1" in paste(f"cd {tmp_path}", reset, describe)
     assert "60000" in paste(configure, "streamsocial groups config readers")
     paste(delete)
     assert json.loads(paste("streamsocial groups list --output json")) == []

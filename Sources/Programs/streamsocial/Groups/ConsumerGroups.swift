@@ -13,7 +13,7 @@ enum ConsumerGroups {
       Example("streamsocial groups describe readers", "members, offsets and lag"),
       Example("streamsocial groups seek readers --to start", "makes the group read everything again"),
     ],
-    subcommands: [list, describe, GroupConfig.command, GroupSeek.command, delete])
+    subcommands: [list, describe, GroupConfig.command, OffsetsFile.export, GroupSeek.command, delete])
 
   private static let aliases = ["--group", "-g"]
   static let group = Positional("GROUP", help: "The group", kind: .group, aliases: aliases)

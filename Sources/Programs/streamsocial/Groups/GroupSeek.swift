@@ -6,13 +6,8 @@ import Primitives
 
 /// `streamsocial groups seek`: sets a group's committed offsets, or a share group's starts.
 enum GroupSeek {
-  static let to = Option.text(
-    "to", "WHERE", help: "start, end, N, +N (after the start), -N (before the end) or @TIME, as in consume --offset"
-  ).required()
-  static let topics = Option.text(
-    "topics", "NAME,…", help: "All partitions of these topics (default: all partitions for which the group has offsets)")
   static let share = Option.flag("share", help: "If the group does not exist, create it as a share group")
-  static let dryRun = Option.flag("dry-run", help: "Only show what would change")
+  static let dryRun = Option.flag("dry-run", help: "Only show what would change, and whether members prevent it")
 
   static let command: Command = Command(
     "seek", summary: "Reset the offsets of an inactive group",
@@ -21,36 +16,36 @@ enum GroupSeek {
       group receives all records from there on, including those that it had acknowledged.
       """,
     positionals: [ConsumerGroups.group],
-    options: [to.spec, topics.spec, share.spec, dryRun.spec] + SharedOptions.connection + [SharedOptions.output.spec],
+    options: SeekRequest.options + [share.spec, dryRun.spec] + SharedOptions.connection + [SharedOptions.output.spec],
     examples: [
       Example("streamsocial groups seek readers --to start", "the group reads everything again"),
       Example("streamsocial groups seek readers --to @-1h --topics posts", "the group reads the last hour of posts again"),
+      Example("streamsocial groups seek readers --topics posts:0 --shift-by 1", "skips one record of partition 0"),
       Example("streamsocial groups seek readers --to end --dry-run", "shows what would be skipped"),
     ]
   ) { arguments in
     let name = arguments.positionals[0]
+    let request = try SeekRequest(arguments)
     var retries = try await AdminRetries(arguments)
-    guard let range = OffsetRange(arguments[to], now: WallClock.milliseconds), range.to == nil else {
-      throw UsageError("--to must be start, end, N, +N, -N or @TIME; got “\(arguments[to])”", path: arguments.path)
-    }
-    let group = try await retries.run { try await described(name, $0, arguments) }
+    let group = try await retries.run { try await described(name, request, $0, arguments) }
+    if !arguments[dryRun] { try requireNoMembers(group) }
     if arguments[share], let group, !group.isShareGroup {
       throw ClusterError(.notPossible, "group \(name) exists, and is not a share group; choose another name, or omit --share")
     }
     let before = Dictionary(
       (group?.positions ?? []).map { (TopicPartition($0.topic, PartitionID($0.partition)), $0.committed) },
       uniquingKeysWith: { first, _ in first })
-    let named = try await retries.run { try await partitions(arguments, $0) }
+    let named = try await retries.run { try await request.partitions($0, arguments) }
     let places = named ?? (before.keys + (group?.partitionsWithoutStart ?? [])).sorted()
     guard !places.isEmpty else {
       throw ClusterError(.notPossible, "group \(name) has no offsets; name the topics with --topics")
     }
-    let after = try await retries.run { try await offsets(places, range.from, $0) }
-    let changes = places.map { (partition: $0, offset: after[$0] ?? 0) }
+    let changes = try await retries.run { try await request.offsets(of: places, before: before, $0) }
     if !arguments[dryRun] {
       try await store(changes, isShareGroup: group?.isShareGroup ?? arguments[share], &retries, arguments)
     }
     show(changes, before, arguments)
+    try requireNoMembers(group)
     return .success
   }
 
@@ -69,79 +64,34 @@ enum GroupSeek {
         }
       }
     } catch let error as BrokerError where error.maySoonPass {
-      Terminal.printError("warning: some offsets may have changed. Repeat the command before you start the group")
+      let advice = arguments.has(SeekRequest.shiftBy) ? "Check them with groups describe" : "Repeat the command"
+      Terminal.printError("warning: some offsets may have changed. \(advice) before you start the group")
       throw error
     }
   }
 
-  /// The group's description. Nil if it does not exist yet. Throws if it has members, because their commits would
-  /// overwrite the new offsets.
-  private static func described(_ name: String, _ admin: Admin, _ arguments: Arguments) async throws
-    -> GroupDescription?
+  /// The group's description. Nil if it does not exist yet.
+  private static func described(_ name: String, _ request: SeekRequest, _ admin: Admin, _ arguments: Arguments)
+    async throws -> GroupDescription?
   {
-    let group: GroupDescription
     do throws(BrokerError) {
-      group = try await admin.group(name, timeout: SharedOptions.patience(arguments))
+      return try await admin.group(name, timeout: SharedOptions.patience(arguments))
     } catch {
       guard case .refused(code: .groupIdNotFound, _) = error else { throw error }
-      guard arguments.has(topics) else {
+      guard request.isSelfContained else {
         throw ClusterError(
-          .notPossible, "there is no group “\(name)”. To list all groups: \(SharedOptions.place(arguments).command("groups list")). For a new group add --topics, and for a new share group also --share")
+          .notPossible, "there is no group “\(name)”. To list all groups: \(SharedOptions.place(arguments).command("groups list")). For a new group give --to and --topics, and for a new share group also --share")
       }
       return nil
     }
-    guard group.members.isEmpty else {
-      let who = group.members.map { $0.instanceID ?? $0.clientID }.joined(separator: ", ")
-      throw ClusterError(
-        .notPossible,
-        "group \(name) has members (\(who)), whose commits would overwrite the new offsets; stop them first")
-    }
-    return group
   }
 
-  private static func partitions(_ arguments: Arguments, _ admin: Admin) async throws
-    -> [TopicPartition]?
-  {
-    guard arguments.has(topics) else { return nil }
-    var result: [TopicPartition] = []
-    for name in arguments[topics].split(separator: ",").map(String.init) {
-      do throws(BrokerError) {
-        let topic = try await admin.topics(named: [name]).first
-        result += (topic?.partitions ?? []).map { TopicPartition(name, PartitionID($0.id)) }
-      } catch {
-        throw await SharedOptions.explained(error, topic: name, arguments)
-      }
-    }
-    return Set(result).sorted()
-  }
-
-  private static func offsets(
-    _ places: [TopicPartition], _ target: OffsetRange.Place, _ admin: Admin
-  ) async throws -> [TopicPartition: Int64] {
-    let first = try await admin.offsets(of: places, at: .earliest)
-    let last = try await admin.offsets(of: places, at: .latest)
-    var times: [TopicPartition: Int64] = [:]
-    if case .time(let time) = target { times = try await admin.offsets(of: places, at: .time(time)) }
-    var result: [TopicPartition: Int64] = [:]
-    for place in places {
-      guard let first = first[place], let last = last[place] else { continue }
-      let wanted: Int64? =
-        switch target {
-        case .start: first
-        case .end: last
-        case .offset(let offset): offset
-        case .afterStart(let count): count > last - first ? last : first + count
-        case .beforeEnd(let count): count > last - first ? first : last - count
-        case .time: times[place]
-        }
-      if let wanted { result[place] = min(max(wanted, first), last) }
-    }
-    if let unknown = places.first(where: { result[$0] == nil }) {
-      throw BrokerError.refused(
-        code: .leaderNotAvailable,
-        message: "the offsets of \(unknown) are unknown, because its leader does not answer; nothing was changed")
-    }
-    return result
+  private static func requireNoMembers(_ group: GroupDescription?) throws(ClusterError) {
+    guard let group, !group.members.isEmpty else { return }
+    let who = group.members.map { $0.instanceID ?? $0.clientID }.joined(separator: ", ")
+    throw ClusterError(
+      .notPossible,
+      "group \(group.id) has members (\(who)), whose commits would overwrite the new offsets; stop them first")
   }
 
   private static func show(
