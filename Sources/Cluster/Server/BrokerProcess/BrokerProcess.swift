@@ -27,6 +27,7 @@ public final class BrokerProcess {
     controlLoop.showsDeathFirst = true
     dataLoop = try EventLoop()
     try Self.makeDirectories(configuration.logDirectory)
+    PrivateFolder.tighten(configuration.logDirectory)
     lock = try LockedDirectory(configuration.logDirectory)
     protectiveSettings = ProtectiveSettingsFile(of: configuration)
     try protectiveSettings.check()

@@ -140,7 +140,7 @@ enum Up {
           if let failure {
             say("the platform does not accept posts: \(failure)")
           } else {
-            PlatformCommand.announce(options)
+            PlatformCommand.announce(options, arguments)
           }
           Terminal.print("Ctrl-C ends it.")
         })
@@ -160,7 +160,7 @@ enum Up {
       do throws(ClusterError) { _ = try await SupervisorDirectory(options.dataDirectory).ask("wait") } catch {
         throw ClusterError(error.kind, "the cluster runs, but the platform does not accept posts: \(error)")
       }
-      PlatformCommand.announce(try PlatformCommand.options(arguments, servers: "", port: gatewayPort))
+      PlatformCommand.announce(try PlatformCommand.options(arguments, servers: "", port: gatewayPort), arguments)
     }
   }
 
@@ -200,9 +200,9 @@ enum Up {
       ])
     }
     let seconds = Double(time.components.seconds) + Double(time.components.attoseconds) / 1e18
-    if let lines = ClusterSecurity.clientLines(in: options.dataDirectory) {
-      Terminal.print("\nClients must authenticate. They need these properties, which are also in \(lines.file):\n")
-      Terminal.print(lines.text.split(separator: "\n").map { "  \($0)" }.joined(separator: "\n") + "\n")
+    if ClusterSecurity.isUsed(in: options.dataDirectory) {
+      let file = ClusterSecurity.clientFile(in: options.dataDirectory)
+      Terminal.print("\nClients must authenticate. The administrator's properties are in \(file)\n")
       do throws(BrokerError) { _ = try await Admin.connect(to: addresses.joined(separator: ",")) } catch {
         say("these properties do not work: \(error). See docs/guides/security.md#a-lost-password")
       }
@@ -212,6 +212,9 @@ enum Up {
     let dashboard = ClusterDirectory(options.dataDirectory).dashboardURL
     let behind = counts?.behind ?? 0
     Terminal.print("\(table.rendered())\n\nDashboard: \(dashboard ?? "none")")
+    if let dashboard, DashboardToken.isNeeded(beside: options) {
+      Terminal.print(DashboardToken.advice(url: dashboard, directory: options.dataDirectory))
+    }
     if let counts, behind > 0 {
       Terminal.print(
         "Replicas still catching up: \(behind) of \(counts.all). Clients can use the cluster, but do not stop a broker "
