@@ -1,7 +1,6 @@
 """What a standby must not do to the platform: serve reads against the operator's wish, or keep old rows unnoticed."""
 
 import contextlib
-import json
 
 import pytest
 
@@ -53,8 +52,9 @@ def test_status_names_the_slot_of_a_stopped_standby(machine, servers):
     machine.wait_until_current()
 
     def is_named():
-        status = json.loads(machine.command("status", "-b", machine.brokers, "-o", "json").text)
-        return "inactive replication slot second" in json.dumps(status["verdict"])
+        url = f"http://127.0.0.1:{machine.gateway.port}"
+        status = machine.command("status", "-b", machine.brokers, "--gateway", url)
+        return "inactive replication slot second" in status.text
 
     until(lambda: primary.sql("SELECT xmin FROM pg_replication_slots"), 60, "the standby has sent feedback")
     assert not is_named()

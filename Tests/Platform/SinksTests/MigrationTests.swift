@@ -35,7 +35,8 @@ import Testing
     CREATE INDEX sealed_barrier_blocker ON barrier(target) WHERE kind = 3
     """)
   let logs = [0, 1].map { PartitionName(.userActions, $0) }.map { ($0, world.log.range($0)) }
-  #expect(try #require(world.writers[.timeline]).claim(Dictionary(uniqueKeysWithValues: logs)).isEmpty)
+  let writer = try #require(world.writers[.timeline])
+  #expect(writer.claim(Dictionary(uniqueKeysWithValues: logs)).isEmpty)
   try world.add(1, .post(text: "after"))
   #expect(try world.timeline(1) == ["after", "before"])
   // This fails if it is missing.
