@@ -49,7 +49,7 @@ def plant(machine):
     ]
     file = machine.directory.with_name("past.jsonl")
     file.write_text("".join(json.dumps(row) + "\n" for row in past))
-    machine.ok("import", file, "-b", machine.brokers)
+    machine.ok("import", file, "--all-public", "-b", machine.brokers)
     living = send("post", 21, text="livingpost #stays")
     deleted = send("post", 22, text="I live in quincelane #olivetag", meta={"place": "ownfield"})
     edited = send("post", 23, text="firsttext @21", attachments=["firstpicture"])
@@ -161,7 +161,7 @@ def test_deleted_words_leave_every_file_and_all_answers_stay(start_cluster):
 
     # The import leaves a deleted account out. A replay brings a text back, which the second erasure must remove
     # together with the first edition.
-    report = json.loads(machine.ok("import", cluster.directory.with_name("past.jsonl"), "-o", "json"))
+    report = json.loads(machine.ok("import", cluster.directory.with_name("past.jsonl"), "--all-public", "-o", "json"))
     assert (report["stored"], report["already_deleted"]) == (1, 2)
     assert_erased(cluster.directory)
     assert pending(cluster)["oldest_deletion"] is None
@@ -240,7 +240,7 @@ def test_nothing_is_deleted_while_a_group_or_a_mirror_lacks_records(start_cluste
 
     standby.up()
     with contextlib.ExitStack() as stack:
-        copy.up()
+        copy.up("--no-erase")
         stack.callback(copy.down)
         until(lambda: copy.command("verify").code == 0, 60, "the standby has results")
         copy.verify()
@@ -306,7 +306,7 @@ def test_the_platform_erases_postgres_by_itself(start_cluster):
         tables = database.folder / "data" / "base"
         assert "quincelane" in places(DELETED, tables)
         machine.down()
-        words = ["--erase", "--erase-within", 5 / 86_400, "--gateway-port", machine.gateway.port]
+        words = ["--erase-within", 5 / 86_400, "--gateway-port", machine.gateway.port]
         machine.ok("platform", "--detach", "-b", cluster.bootstrap, *words)
         log = machine.directory / "platform" / "eraser.log"
         until(lambda: "is erased" in log.read_text(), 120, "the eraser has ended an erasure")
@@ -362,7 +362,7 @@ def test_an_import_is_not_repeated_while_nobody_knows_what_was_deleted(start_clu
     cluster = start_cluster(brokers=1)
     past = tmp_path / "past.jsonl"
     past.write_text('{"type": "post", "id": 1, "user_id": "u1", "text": "old", "created_at": 1600000000}\n')
-    words = ["import", past, "--no-wait", "--data-dir", cluster.directory]
+    words = ["import", past, "--all-public", "--no-wait", "--data-dir", cluster.directory]
     # No platform has run here, so nothing was deleted.
     for _ in range(2):
         cluster.command(*words)
@@ -438,5 +438,7 @@ def test_an_erasure_on_postgres_names_former_sqlite_files(start_cluster, tmp_pat
         stack.callback(machine.down)
         machine.up()
         machine.verify()
-        report = erase(machine)
+        ended = machine.command("erase", "--now", "--timeout", 60, "-b", machine.brokers, "-o", "json")
+        report = json.loads(ended.text)
+        assert ended.code == 10
         assert (report["former_results"], report["other_platform_groups"]) == ([str(former)], [])

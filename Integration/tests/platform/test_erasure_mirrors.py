@@ -75,7 +75,7 @@ def test_the_old_topics_that_a_standby_keeps_after_a_repartition_are_named(start
         post_and_delete(old)
     follow(west, east)
     old.ok("repartition", "--partitions", 2, "--to-prefix", "v2.", "--once", "-b", east.bootstrap)
-    old.ok("topics", "delete", "user-actions", "-b", east.bootstrap)
+    old.ok("topics", "delete", "user-actions", "--force", "-b", east.bootstrap)
 
     def new_topics(cluster):
         return {word for word in old.command("topics", "list", "-b", cluster.bootstrap).text.split() if "v2." in word}
@@ -89,7 +89,7 @@ def test_the_old_topics_that_a_standby_keeps_after_a_repartition_are_named(start
 
         def report():
             answer = erase(copy, "-o", "json")
-            return answer.code == 0 and json.loads(answer.text)["erased_until"] and json.loads(answer.text)
+            return answer.code == 10 and json.loads(answer.text)["erased_until"] and json.loads(answer.text)
 
         assert until(report, 60, "the standby knows of the erasure")["other_platform_topics"] == ["user-actions"]
     assert places(["quincelane"], west.directory)

@@ -120,7 +120,7 @@ def test_the_old_topics_and_schemas_of_a_repartition_are_named(database, start_p
     assert "Give the other platform's --data-dir" in erase(old, "--topic-prefix", "v2.").error
     assert "quincelane" in old.ok("consume", "user-actions", "-e", "-b", old.brokers)
 
-    commands.ok(PROGRAM, "topics", "delete", "user-actions", "-b", old.brokers)
+    commands.ok(PROGRAM, "topics", "delete", "user-actions", "--force", "-b", old.brokers)
     report = json.loads(erase(new, "-o", "json").text)
     assert report["other_platform_topics"] == []
     assert report["other_platform_schemas"] == [f"streamsocial_{sink.replace('-', '_')}_1" for sink in SINKS]
@@ -141,6 +141,7 @@ def test_a_forgotten_prefix_is_refused_and_status_suggests_it(start_platform):
         return prefixed.command("status", "-b", prefixed.brokers).text.partition(words)[2].partition("\n")[0]
 
     words = shlex.split(until(lambda: status_after("To erase it: "), 90, "status shows the deletion"))[1:]
+    # The other platform is no copy of this one.
     commands.ok(PROGRAM, *words)
     assert places(["quincelane"], prefixed.directory) == {}
     scope = until(lambda: status_after("every deletion in the log is erased"), 90, "status shows the erasure")

@@ -25,6 +25,7 @@ extension PostgresStore {
     server.timeoutMilliseconds = .max
     try server.execute(PostgresSQL.erasureSettings + "; RESET enable_seqscan; RESET enable_hashjoin")
     try eachGeneration(of: nil, server) { generation, server throws(DatabaseError) in
+      try migrate(generation)
       try Self.changeRows(of: generation, cleaning, server)
       for (table, _) in try Self.tables(server) { try Self.renewSamples(of: table, server) }
     }
@@ -44,7 +45,7 @@ extension PostgresStore {
     _ body: (PostgresGeneration, PostgresConnection) throws(DatabaseError) -> Void
   ) throws(DatabaseError) {
     for generation in try generations(of: sink) {
-      try server.execute("SET search_path = \(generation.schema)")
+      server.schema = generation.schema
       do throws(DatabaseError) { try body(generation, server) } catch {
         // A consumer may have dropped it.
         guard error.isMissingTable else { throw error }
@@ -52,14 +53,15 @@ extension PostgresStore {
     }
   }
 
-  /// Those of the present schema that can have users' data.
+  /// Those of the present schema that can have users' data, with qualified names.
   private static func tables(_ server: PostgresConnection) throws(DatabaseError) -> [(name: String, bytes: Int64)] {
     // On a coordinator of Citus, the tables of workers are empty.
     let hasWorkers = try hasCitus(server)
     let remote = "(SELECT citus_total_relation_size(logicalrelid) FROM pg_dist_partition WHERE logicalrelid = c.oid)"
     return try server.run(
       """
-      SELECT quote_ident(c.relname)::text, coalesce(\(hasWorkers ? remote : "NULL"), pg_total_relation_size(c.oid))
+      SELECT format('%I.%I', n.nspname, c.relname),
+        coalesce(\(hasWorkers ? remote : "NULL"), pg_total_relation_size(c.oid))
       FROM pg_class c JOIN pg_namespace n ON n.oid = c.relnamespace
       WHERE n.nspname = current_schema() AND c.relkind = 'r' AND c.relname NOT IN ('turn', 'cursor', 'seen') ORDER BY 1
       """
@@ -76,7 +78,8 @@ extension PostgresStore {
       SELECT format('ALTER %I TYPE %s', a.attname, format_type(a.atttypid, a.atttypmod))
         || CASE WHEN a.attcollation = 0 THEN '' ELSE ' COLLATE ' || a.attcollation::regcollation END
       FROM pg_stats s JOIN pg_attribute a ON a.attrelid = format('%I.%I', s.schemaname, s.tablename)::regclass AND a.attname = s.attname
-      WHERE s.schemaname = current_schema() AND quote_ident(s.tablename) = $1::text AND a.attlen < 0 AND a.attname <> 'user'
+      WHERE s.schemaname = current_schema() AND format('%I.%I', s.schemaname, s.tablename) = $1::text
+        AND a.attlen < 0 AND a.attname <> 'user'
       """, table.parameter
     ).all { $0.text(0) }
     if !changes.isEmpty { try server.execute("ALTER TABLE \(table) \(changes.joined(separator: ", "))") }
@@ -107,17 +110,7 @@ extension PostgresStore {
       }
     }
     if generation.sink == .timeline { changes += try removalOfEvidence(cleaning, server) }
-    if generation.sink == .analytics {
-      // `tag_use` has the tags of posts that have arrived since the log was read.
-      let unused = "hour <= \(cleaning.lastHour) AND NOT EXISTS (SELECT 1 FROM tag_use u WHERE u.tag = h.tag)"
-      try server.transaction { () throws(DatabaseError) in
-        try server.scan("SELECT hour, tag FROM tag_hour h WHERE \(unused)") { row in
-          guard !cleaning.isLiving(row.text(1)) else { return }
-          let parameters = [row.integer(0).parameter, row.text(1).parameter]
-          changes.append(PostgresQuery("DELETE FROM tag_hour WHERE hour = $1::bigint AND tag = $2::text", parameters))
-        }
-      }
-    }
+    if generation.sink == .analytics { changes.append(RetiredTable.removal) }
     // With the turn, it cannot wait in a circle with a consumer. An even number keeps each pair in one transaction.
     let asides = changes.prefix(cleaning.horizons.count)
     let rest = changes.dropFirst(cleaning.horizons.count)
@@ -129,7 +122,6 @@ extension PostgresStore {
   private static func removalOfEvidence(_ cleaning: ResultCleaning, _ server: PostgresConnection) throws(DatabaseError)
     -> [PostgresQuery]
   {
-    guard try server.run("SELECT 1 WHERE to_regclass('evidence') IS NOT NULL").count == 1 else { return [] }
     let rounds = Rounds()
     let delete = rounds.prepare(
       columns: "user bytea, id uuid", "DELETE FROM evidence e USING given g WHERE e.user = g.user AND e.id = g.id")
@@ -160,24 +152,18 @@ extension PostgresStore {
     }
   }
 
-  /// Even `VACUUM FULL` keeps the deleted rows that an open transaction or a standby's query may still see. `ask` runs a
-  /// query that gives one text.
+  /// Even `VACUUM FULL` keeps the rows that were deleted after the `CleanupHorizon`. `ask` runs a query that gives one
+  /// text.
   private static func waitForOldSnapshots(
     in place: String, _ pause: () throws -> Void, ask: (String) throws -> String
   ) throws {
     let now = try ask("SELECT (txid_current() % 4294967296)::text")
-    let isOlder = "> age('\(now)'::xid)"
-    let holders = """
-      SELECT 1 FROM pg_stat_activity WHERE coalesce(datname = current_database(), true) AND pid <> pg_backend_pid()
-        AND coalesce(backend_type, '') <> 'autovacuum worker' AND greatest(age(backend_xmin), age(backend_xid)) \(isOlder)
-      UNION ALL SELECT 1 FROM pg_replication_slots WHERE age(xmin) \(isOlder)
-      """
+    var holder = ""
     for _ in 0..<240 {
-      if try ask("SELECT count(*)::text FROM (\(holders)) holders") == "0" { return }
+      holder = try ask(CleanupHorizon.firstHolder(where: "age > age('\(now)'::xid)"))
+      if holder.isEmpty { return }
       try pause()
     }
-    throw DatabaseError(
-      state: "55000", "an old transaction or a replication slot keeps deleted rows in \(place). End it, and erase again"
-    )
+    throw DatabaseError(state: "55000", "\(holder) keeps deleted rows in \(place). Remove the cause, and erase again")
   }
 }

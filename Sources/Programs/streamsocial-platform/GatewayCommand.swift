@@ -8,6 +8,7 @@ import PostgresResults
 import ProcessResources
 import Secrets
 import Sinks
+import Synchronization
 import WebTokens
 
 /// `streamsocial-platform gateway`: the page and the HTTP API, in the foreground.
@@ -33,8 +34,7 @@ enum GatewayCommand {
       Example(
         "streamsocial-platform gateway --address 0.0.0.0 --host social.example",
         "for the whole network; clients need tokens"),
-      Example(
-        "streamsocial-platform gateway --host social.example --tokens always", "behind a proxy on this machine"),
+      Example("streamsocial-platform gateway --host social.example", "behind a proxy on this machine"),
     ]
   ) { arguments in
     CommandConfig.logLogins(of: "gateway")
@@ -53,24 +53,25 @@ enum GatewayCommand {
     ProcessLimits.raiseOpenFiles()
     let createsTopics = arguments[ConsumerCommand.createTopics]
     let (ends, end) = AsyncStream.makeStream(of: GatewayError?.self)
-    let oldConsumers = OldConsumers(servers: servers, directory: directory + "/platform", database: results.database)
     var viewCheck: Task<Void, Never>?
     if case .files(let path) = results {
       let views = LostViews(servers: servers, directory: path)
       viewCheck = try await views.checkBeforeServing { ServiceLog.say("gateway", $0) }
     }
     defer { viewCheck?.cancel() }
+    let isProtected = Atomic(false)
     let server = try GatewayServer(
       options,
       topics: {
         if createsTopics { try await DeletedLog.check(for: results, on: servers) }
         let counts = try await PlatformTopics.counts(on: servers, creating: createsTopics)
-        try await oldConsumers.requireNone()
+        if !isProtected.load(ordering: .relaxed) {
+          try await PlatformTopics.protect(on: servers) { ServiceLog.say("gateway", $0) }
+          isProtected.store(true, ordering: .relaxed)
+        }
         return counts
       },
       say: { ServiceLog.say("gateway", $0) }, failed: { end.yield($0) })
-    let watch = blockWrites(of: server, during: oldConsumers)
-    defer { watch.cancel() }
     Terminal.print("Platform: \(server.url)")
     Signals.onTermination { end.yield(nil) }
     for await error in ends {
@@ -80,20 +81,6 @@ enum GatewayCommand {
       break
     }
     return .success
-  }
-
-  private static func blockWrites(of server: GatewayServer, during consumers: OldConsumers) -> Task<Void, Never> {
-    Task.detached {
-      await consumers.watch {
-        server.databaseMembers
-      } report: { obstacle in
-        server.blockWrites(because: obstacle?.description)
-        let ended =
-          "writes are accepted again, since no old consumer is visible. Make sure that it has stopped. If it has read "
-          + "events, rebuild timeline and notifications"
-        ServiceLog.say("gateway", obstacle.map { "writes are refused: \($0)" } ?? ended)
-      }
-    }
   }
 
   private static func notificationWebhook(_ arguments: Arguments, directory: String) throws -> NotificationWebhook? {
@@ -141,8 +128,7 @@ enum GatewayCommand {
     options.servesStreams = arguments[GatewayAccess.streams] == "on"
     options.moderatorClaims = arguments[GatewayAccess.jwtModerators].compactMap { RoleClaim($0) }
     options.admitsVisitors = arguments[GatewayAccess.visitors]
-    let hasKeys = arguments.has(GatewayAccess.keyFile) || options.login != nil || options.admitsVisitors
-    options.tokenRule = .init(rawValue: arguments[GatewayAccess.tokens]) ?? (hasKeys ? .always : nil)
+    options.tokenRule = .init(rawValue: GatewayAccess.tokenRule(arguments))
     do { options.tokenKey = try TokenCommand.followKey(arguments) } catch {
       // A full disk or a damaged key must not lock out those who need no token.
       guard options.effectiveTokenRule != .always else { throw error }

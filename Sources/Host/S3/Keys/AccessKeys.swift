@@ -1,6 +1,6 @@
 import JSON
-import Libc
 import Machine
+import WebClient
 
 /// The keys with which requests are signed.
 struct AccessKeys: Hashable {
@@ -36,19 +36,9 @@ extension AccessKeys {
 
   /// Reads a time of RFC 3339. Without a zone it is in UTC.
   private static func seconds(of text: String) -> Int64? {
-    let numbers = text.prefix(19).split { !$0.isNumber }.compactMap { Int16($0) }.map { Int32($0) }
-    guard numbers.count == 6 else { return nil }
-    var parts = tm()
-    parts.tm_year = numbers[0] - 1900
-    parts.tm_mon = numbers[1] - 1
-    parts.tm_mday = numbers[2]
-    parts.tm_hour = numbers[3]
-    parts.tm_min = numbers[4]
-    parts.tm_sec = numbers[5]
-    let local = Int64(timegm(&parts))
-    let zone = String(text.dropFirst(19).drop { $0 == "." || $0.isNumber }).filter { $0 != ":" }
-    if ["", "Z", "z"].contains(zone) { return local }
-    guard zone.count == 5, let offset = Int64(zone) else { return nil }
-    return local - offset / 100 * 3600 - offset % 100 * 60
+    // libcurl reads the form `20130523 20:30:00 -0330`, which has no fraction of a second.
+    let (day, time) = (text.prefix(10).filter { $0 != "-" }, text.dropFirst(11).prefix(8))
+    let zone = text.dropFirst(19).drop { $0 == "." || $0.isNumber }.filter { $0 != ":" }
+    return time.count == 8 ? WebText.seconds(ofDate: "\(day) \(time) \(zone)") : nil
   }
 }

@@ -8,25 +8,8 @@ import Social
 /// - `privateDeletion`: a post that was deleted while its account was private.
 /// - `privateTakedown`: the same for a takedown. It has no effect while the post is restored.
 /// - `privatePeriod`: from a lock to its repetition, or to the arrival of its unlock. See `PrivatePast`.
-package struct LockHistory {
+struct LockHistory {
   static let periodIndex = "CREATE INDEX barrier_private ON barrier(user) WHERE kind = \(barrier: .privatePeriod);"
-
-  /// The row of `inherited` which says that only a rebuild can add the private periods.
-  package static let missingPeriodsMark = 7
-  /// Release 0.6 stored no private periods.
-  static let markMissingPeriods = """
-    CREATE TABLE IF NOT EXISTS inherited(n int PRIMARY KEY);
-    INSERT INTO inherited SELECT \(missingPeriodsMark) WHERE EXISTS (SELECT 1 FROM bond WHERE kind = \(bond: .lock))
-      OR EXISTS (SELECT 1 FROM ended WHERE kind = \(bond: .lock));
-    """
-
-  /// Release 0.5 stored no such rows. These threads are private at the upgrade, and stay so.
-  static let backfill = """
-    INSERT INTO barrier SELECT d.user, \(barrier: .privateDeletion), d.target, 0, 0 FROM bond b CROSS JOIN barrier d
-    WHERE b.kind = \(bond: .lock) AND d.user = b.user AND d.kind = \(barrier: .post) ON CONFLICT DO NOTHING;
-    INSERT INTO barrier SELECT r.user, \(barrier: .privateTakedown), r.target, 0, 0 FROM bond b CROSS JOIN ruling r
-    WHERE b.kind = \(bond: .lock) AND r.user = b.user AND r.kind = \(target: .post) AND r.verb = 0 ON CONFLICT DO NOTHING;
-    """
 
   private let keepPeriod: any RowWrite
   private let clearStart: any RowWrite

@@ -31,8 +31,7 @@ enum Alerting {
     try applySettings(arguments, to: &options)
     options.webhooks = try arguments[webhook].map { text in
       guard let target = WebhookTarget(text) else {
-        throw UsageError(
-          "--webhook must have the form https://host[:port]/path or http://…; got “\(text)”", path: arguments.path)
+        throw UsageError("--webhook must have the form https://host[:port]/path or http://…", path: arguments.path)
       }
       return target
     }
@@ -62,7 +61,7 @@ enum Alerting {
       throw UsageError("--\(option.spec.name): there is no file \(path)\(hint)", path: arguments.path)
     }
     let secret = try SecretFile.follow(option, arguments, service: "dashboard") { bytes in
-      let line = SecretFile.firstLine(of: bytes)
+      let line = try SecretFile.firstLine(of: bytes)
       guard !line.isEmpty else { throw SecretError("\(path) is empty") }
       try check(line)
       return line
