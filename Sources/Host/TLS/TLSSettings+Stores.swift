@@ -12,9 +12,12 @@ extension TLSSettings {
     var trustOrigin = "ssl.truststore.certificates"
     if let keyStore {
       let origin = "ssl.keystore.location=\(keyStore.path)"
-      let found = try Self.naming(origin) { () throws(TLSError) in
-        try keyStore.asPKCS12("ssl.keystore", keyPassword: keyPassword)?.identity(keyPassword: keyPassword)
-          ?? Identity(certificate: keyStore.text(), privateKey: keyStore.text())
+      let found = try Self.naming(origin) { () throws(TLSError) -> Identity in
+        if let store = try keyStore.asPKCS12("ssl.keystore", keyPassword: keyPassword) {
+          return try store.identity(keyPassword: keyPassword)
+        }
+        let text = try keyStore.text()
+        return Identity(certificate: text, privateKey: text)
       }
       if certificateChain.isEmpty { (opened.certificateChain, chainOrigin) = (found.certificate, origin) }
       if privateKey.isEmpty { (opened.privateKey, keyOrigin) = (found.privateKey, origin) }
@@ -28,8 +31,9 @@ extension TLSSettings {
     }
     if let trustStore {
       trustOrigin = "ssl.truststore.location=\(trustStore.path)"
-      opened.trustedCertificates = try Self.naming(trustOrigin) { () throws(TLSError) in
-        try trustStore.asPKCS12("ssl.truststore")?.trustedCertificates() ?? trustStore.text()
+      opened.trustedCertificates = try Self.naming(trustOrigin) { () throws(TLSError) -> String in
+        guard let store = try trustStore.asPKCS12("ssl.truststore") else { return try trustStore.text() }
+        return try store.trustedCertificates()
       }
     }
     if let text = opened.trustedCertificates {

@@ -27,7 +27,7 @@ enum DashboardToken {
     }
     do {
       let token = try RenewedSecret<String>(file: file, named: file, say: say) { bytes in
-        let line = SecretFile.firstLine(of: bytes)
+        let line = try SecretFile.firstLine(of: bytes)
         try check(line)
         return String(decoding: line, as: UTF8.self)
       }
