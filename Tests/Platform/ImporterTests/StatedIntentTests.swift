@@ -60,6 +60,13 @@ func anImportStopsUnlessSomebodySaysWhoIsPrivate(_ users: String?) throws {
   #expect(try meanings(table).entries.last?.column == name)
 }
 
+@Test func aFollowBeyondTheLimitIsReported() throws {
+  let bench = Bench()
+  let rows = (0...Bond.maximumFollows).map { "7,\(100 + $0)\n" }
+  #expect(try bench.run("user_id,target_id\n" + rows.joined(), as: "follows.csv").count == Bond.maximumFollows)
+  #expect(bench.rejections.count == 1 && bench.rejections[0].contains("which is the limit"))
+}
+
 @Test func aFileThatIsNotUTF8StopsTheImportAtItsLine() throws {
   let bench = Bench()
   let latin1 = posts("lang", ["en", "français"]).unicodeScalars.map { UInt8($0.value) }

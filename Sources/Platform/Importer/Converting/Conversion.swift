@@ -248,6 +248,15 @@ final class Conversion {
     return try post(about, for: draft, inBothTables: true)
   }
 
+  /// Throws for a follow that the user's timeline would ignore.
+  private func countFollow(by user: UserID) throws {
+    let sql: StaticString = "INSERT INTO follow_count VALUES (?, 1) ON CONFLICT DO UPDATE SET n = n + 1 RETURNING n"
+    guard let count = try ledger.file.run(sql, user.description).flatMap({ Int($0) }), count > Bond.maximumFollows
+    else { return }
+    throw Mistake(
+      "the user follows more than \(Bond.maximumFollows) accounts, which is the limit. Export only the follows to keep")
+  }
+
   /// Nil if the row has nothing to store.
   private func accept(_ draft: Draft, _ row: Row, in file: ImportFile, id: EventID, about: PostID?) throws
     -> (Event, [UInt8])?
@@ -259,6 +268,7 @@ final class Conversion {
     }
     let value = event.json
     do throws(EventError) { _ = try Event(json: value) } catch { throw Mistake(error.description) }
+    if draft.type == .follow { try countFollow(by: draft.user) }
     if draft.type.publishes { try ledger.noteMember(draft.user) }
     try undone.noteLiving(event)
     if let (id, kind) = draft.own { try remember(id, kind, as: event.postID) }
