@@ -36,7 +36,9 @@ package struct EventDigest: Hashable, Sendable {
   private static func sorted(_ value: JSON) -> JSON {
     switch value {
     case .array(let elements): .array(elements.map(sorted))
-    case .object(let members): .object(members.sorted { $0.0 < $1.0 }.map { ($0.0, sorted($0.1)) })
+    case .object(let members):
+      // By bytes, because Swift would normalize the names, in quadratic time for a long run of combining marks.
+      .object(members.sorted { $0.0.utf8.lexicographicallyPrecedes($1.0.utf8) }.map { ($0.0, sorted($0.1)) })
     case .null, .bool, .integer, .number, .string: value
     }
   }
