@@ -1,8 +1,6 @@
 """Private accounts and the defences of a thread's author, through the API."""
 
-import contextlib
 import json
-import sqlite3
 import time
 
 import confluent_kafka
@@ -130,17 +128,6 @@ def test_actions_take_effect_after_the_clock_was_set_back(gateway, cluster):
     gateway.get(f"/v1/posts/{diary}", status=404)
 
 
-def test_all_files_are_sealed_before_a_lock_is_written(gateway, scratch):
-    offer(gateway, "lock", 40)
-    files = list(scratch.glob("**/timeline/user-actions-*.db"))
-    assert len(files) == 3
-    for path in files:
-        # Release 0.4 asks these before it streams a reply, and a post whose author was suspended and is no longer.
-        for query in ("SELECT about FROM stub", "SELECT attachments FROM amend"):
-            with contextlib.closing(sqlite3.connect(path)) as file, pytest.raises(sqlite3.Error, match="column"):
-                file.execute(query)
-
-
 def test_the_rules_hold_below_posts_that_the_timeline_lacks(gateway, consumers):
     first = send(gateway, "post", 51, text="no replies, please")
     send(gateway, "limit_replies", 51, post_id=first, repliers="nobody")
@@ -183,3 +170,19 @@ def test_a_placeholder_brings_no_profile(gateway):
 def test_a_wish_that_would_be_ignored_is_refused(gateway):
     assert offer(gateway, "profile", 25, 400, name="Diary", locked=True)["error"]["field"] == "locked"
     assert offer(gateway, "post", 25, 400, text="soon", scheduled_at="2099-01-01")["error"]["field"] == "scheduled_at"
+
+
+def test_an_unlock_does_not_publish_the_replies_of_others(gateway):
+    owner, friend, stranger = 91, 92, 93
+    send(gateway, "follow", friend, target_id=owner)
+    offer(gateway, "lock", owner, keep_followers=True)
+    assert offer(gateway, "lock", owner, 409, keep_followers=True)["error"]["code"] == "already_locked"
+    diary = send(gateway, "post", owner, text="diary")
+    reply = send(gateway, "comment", friend, post_id=diary, text="between us", id=new_id(time.time() - 60))
+    send(gateway, "unlock", owner)
+    streams = {user: Stream(gateway, f"/v1/stream?as={user}") for user in (owner, stranger)}
+    send(gateway, "edit", friend, post_id=reply, text="still between us")
+    send(gateway, "comment", friend, post_id=diary, text="for all")
+    for user, texts in ((owner, ["still between us", "for all"]), (stranger, ["for all"])):
+        assert texts_until(streams[user], "for all") == texts
+        assert [one["text"] for one in gateway.get(f"/v1/posts/{diary}?as={user}")["comments"]] == texts[::-1]

@@ -73,6 +73,7 @@ public struct ConsumerProcess: Sendable {
     let place = database.map(ResultPlace.database) ?? .files(directory)
     if createsTopics { try await DeletedLog.check(for: place, on: bootstrapServers) }
     let counts = try await PlatformTopics.counts(on: bootstrapServers, creating: createsTopics)
+    try await PlatformTopics.protect(on: bootstrapServers, say: say)
     do throws(SinkError) { try sink.prepare(directory, for: database == nil ? counts : nil) } catch { throw .results(error) }
     let platform = PlatformIdentity(directory: directory)
     let notes = sink == .timeline && instance == 1 ? startUpdatingNotes(say: say) : nil
@@ -88,13 +89,12 @@ public struct ConsumerProcess: Sendable {
     try await views.checkBeforeConsuming(sink, say: say, until: isStopped)
     if isStopped() { return }
     defer { if sink == .timeline { views.recordShutdown() } }
-    if sink == .timeline, instance == 1 { ErasureUpgrade(directory: directory).start(say: say) }
     await DeferredRebuild(sink, in: directory).beginIfOrdered(on: bootstrapServers, say: say)
     let membership = Membership(
       group: sink.fileGroup, instanceID: PlatformIdentity.instanceID(of: sink, instance),
       clientID: platform.clientID(of: sink), counts: counts)
     repeat {
-      try await platform.requireAlone(in: [sink], instance: instance, on: bootstrapServers, say: say, until: isStopped)
+      try await platform.requireAlone(in: [sink], on: bootstrapServers, say: say, until: isStopped)
     } while try await consume(as: membership, mark, training, say: say, until: isStopped) == .mustRejoin
   }
 

@@ -27,7 +27,10 @@ struct Batch {
   /// The users whose events were refused because they have deleted their accounts.
   private(set) var gone: Set<UserID> = []
 
-  init(_ body: [UInt8], _ list: EventList, _ check: EventCheck, ids: inout AscendingIDs) {
+  /// `throttled` has the refusals of the events beyond the caller's `RateLimit`, by their places.
+  init(
+    _ body: [UInt8], _ list: EventList, _ check: EventCheck, throttled: [Int: Refusal] = [:], ids: inout AscendingIDs
+  ) {
     self.body = body
     isSingle = list.isSingle
     timestamp = check.now
@@ -37,7 +40,7 @@ struct Batch {
       for range in list.ranges {
         let bytes = UnsafeBufferPointer(rebasing: body[range])
         let newID = ids.next(at: check.now)
-        let result = check.check(bytes, newID: newID)
+        let result = throttled[entries.count].map { .failure($0) } ?? check.check(bytes, newID: newID)
         switch result {
         case .success(let accepted):
           switch accepted.event.action {
@@ -47,6 +50,8 @@ struct Batch {
           default: break
           }
         case .failure(let refusal) where refusal.field == "post_id":
+          // In a valid event, the field itself was refused.
+          guard (try? Event(json: bytes, withoutID: newID)) == nil else { break }
           let reference = Event.postReference(in: bytes).map { PostReference($0.text) }
           guard case .app(let text, _) = reference else { break }
           references[entries.count] = .app(text, author: Self.amender(bytes))
@@ -61,9 +66,12 @@ struct Batch {
 
   /// The user of an edit or a deletion, who can only mean an own post or comment.
   private static func amender(_ event: UnsafeBufferPointer<UInt8>) -> UserID? {
-    var members: [String: String] = [:]
-    try? JSONMembers.each(in: event) { name, value, _ in members[name] = value }
-    return ["edit", "delete"].contains(members["type"]) ? members["user_id"].flatMap { UserID($0) } : nil
+    guard let type = EventType(of: event), type == .edit || type == .delete else { return nil }
+    var user: UserID?
+    try? JSONMembers.each(in: event) { name, value, _ in
+      if name.utf8.elementsEqual(EventField.userID.rawValue.utf8) { user = UserID(value) }
+    }
+    return user
   }
 
   /// For when only these `originals` are known. Any other reference may be a share or an app's own id, and an event that
@@ -97,11 +105,6 @@ struct Batch {
         originals[.id(event.postID)] = post
       }
     }
-  }
-
-  /// Whether it makes an account private.
-  var hasLock: Bool {
-    entries.contains { if case .success(let accepted) = $0.result { accepted.event.type == .lock } else { false } }
   }
 
   var accepted: [Event] { entries.compactMap { try? $0.result.get().event } }

@@ -93,13 +93,89 @@ extension World {
 }
 
 @Test(arguments: Store.allCases, [false, true])
+func anUnlockLeavesOthersRepliesToTheirAudience(_ store: Store, keepsFollowers: Bool) throws {
+  let world = try World(store)
+  let reader: UserID = 4
+  let post = try world.add(owner, .post(text: "a"))
+  for guest in [friend, reader] { try world.add(guest, .follow(owner)) }
+  try world.add(friend, .comment(post, text: "reply before"))
+  let edited = try world.add(friend, .comment(post, text: "reply"))
+  var lock = world.event(owner, .lock)
+  lock.keepsFollowers = keepsFollowers
+  try world.send(lock)
+  for guest in keepsFollowers ? [] : [friend, reader] { try world.add(owner, .acceptFollower(guest)) }
+  try world.add(friend, .edit(edited, text: "reply edited"))
+  try world.add(owner, .comment(post, text: "reply of the owner"))
+  try world.add(owner, .lock)
+  let backdated = world.event(owner, .unlock)
+  let during = try world.add(friend, .comment(post, text: "reply during"))
+  try world.add(reader, .report(.post(during), reason: "odd"))
+  try world.send(backdated)
+  try world.add(friend, .comment(post, text: "reply after"))
+  try world.add(stranger, .follow(owner))
+
+  let open = ["reply after", "reply of the owner", "reply before"]
+  #expect(try world.search("reply") == open && world.search("reply", as: stranger) == open)
+  #expect(try world.reader.feeds.wholeThread(.id(post), limit: 9)?.replies.items.map(\.text) == open)
+  for viewer in [owner, friend, reader] { #expect(try world.search("reply", as: viewer).count == 5) }
+  #expect(try world.post(during, as: reader)?.isPrivate == true)
+  try world.add(owner, .removeFollower(reader))
+  #expect(try world.search("reply", as: reader) == open)
+  let queue = try world.reader.feeds.queue(for: Moderator(reader), now: world.now, limit: 9)
+  #expect(queue.items.map(\.subject.isPrivate) == [true], "a moderator's own report opens no case")
+  #expect(try world.differences() == [])
+}
+
+@Test(arguments: Store.allCases, [false, true])
+func onlyAnImportsOwnUnlockOpensTheRepliesOfTheAppsPast(_ store: Store, isImported: Bool) throws {
+  let world = try World(store)
+  try world.add(friend, .comment(world.add(owner, .post(text: "a")), text: "reply"))
+  var lock = Event(id: EventID(atLeast: 0), user: owner, .lock)
+  lock.isImported = true
+  world.wait(hours: 1)
+  try world.send(lock)
+  var unlock = world.event(owner, .unlock)
+  if isImported { unlock.id = EventID(milliseconds: 0, random: (0, 1)) }
+  unlock.isImported = isImported
+  try world.send(unlock)
+  #expect(try world.search("reply") == (isImported ? ["reply"] : []))
+  #expect(try world.differences() == [])
+}
+
+@Test(arguments: Store.allCases) func aTimelineWithoutItsPrivatePeriodsIsRebuilt(_ store: Store) throws {
+  let world = try World(store)
+  try world.lockWithFriend()
+  try world.add(friend, .comment(world.add(owner, .post(text: "a")), text: "reply"))
+  try world.add(owner, .unlock)
+  try revert(world, "DROP INDEX barrier_private; DELETE FROM barrier WHERE kind = 9")
+  #expect(try world.differences() == [])
+  if let database = world.database {
+    for _ in 0..<2 { try database.rebuildIfPrivatePeriodsAreMissing() }
+    #expect(try database.generations(of: .timeline).map(\.number) == [1, 2])
+  } else {
+    let writer = try #require(world.writers[.timeline])
+    let partition = PartitionName(.userActions, owner.partition(of: MemoryLog.counts[.userActions]))
+    let end = try #require(writer.offsets(of: partition)).next
+    #expect(writer.claim([partition: 0..<end]).isEmpty)
+    #expect(writer.offsets(of: partition)?.next == 0)
+  }
+}
+
+@Test func aSlowClockDatesNoReplyBeforeTheLock() throws {
+  let world = try World(.files)
+  let reply = world.event(friend, .comment(try world.add(owner, .post(text: "a")), text: "reply"))
+  try world.add(owner, .lock)
+  #expect(try world.reader.facts(forWriting: [reply]).placement(of: reply, now: world.now + 5) == .stamped(world.now))
+}
+
+@Test(arguments: Store.allCases, [false, true])
 func aThreadThatWasTakenDownWhilePrivateStaysPrivate(_ store: Store, isUpgraded: Bool) throws {
   let world = try World(store)
   let post = try world.add(owner, .post(text: "a"))
   try world.add(friend, .comment(post, text: "reply"))
   let takedown = Ruling(.impose, .post(post), by: 99, reason: "spam")
   try world.send(together: [world.event(owner, .lock), world.event(owner, .rule(takedown))])
-  if isUpgraded { try change(world, "DROP TABLE arrival; DROP TABLE mark_arrival; DELETE FROM barrier WHERE kind > 5") }
+  if isUpgraded { try revert(world, "DROP TABLE arrival; DROP TABLE mark_arrival; DELETE FROM barrier WHERE kind > 5") }
   #expect(try world.differences() == [])
   try world.add(owner, .unlock)
   #expect(try world.search("reply", as: stranger) == [])
@@ -112,7 +188,7 @@ func aThreadThatWasTakenDownWhilePrivateStaysPrivate(_ store: Store, isUpgraded:
   let post = try world.add(owner, .post(text: "a"))
   try world.add(friend, .comment(post, text: "reply"))
   try world.add(owner, .delete(post))
-  try change(world, "DROP TABLE arrival; DROP TABLE mark_arrival; DELETE FROM barrier WHERE kind > 5")
+  try revert(world, "DROP TABLE arrival; DROP TABLE mark_arrival; DELETE FROM barrier WHERE kind > 5")
   #expect(try world.differences() == [])
   try world.add(owner, .unlock)
   #expect(try world.search("reply", as: stranger) == [])
@@ -120,18 +196,14 @@ func aThreadThatWasTakenDownWhilePrivateStaysPrivate(_ store: Store, isUpgraded:
 }
 
 @Test(arguments: Store.allCases, [false, true])
-func aClaimRepairsTheLockHistoryOnlyAfterAnOldWriter(_ store: Store, wasOld: Bool) throws {
+func aMigrationRepairsTheLockHistoryOnlyAfterAnOldWriter(_ store: Store, wasOld: Bool) throws {
   let world = try World(store)
   try world.lockWithFriend()
   let post = try world.add(owner, .post(text: "a"))
   try world.add(friend, .comment(post, text: "reply"))
   try world.add(owner, .delete(post))
   let oldClaim = store == .database ? "UPDATE cursor SET owner = 7" : "UPDATE cursor SET epoch = epoch + 1"
-  try change(world, "DELETE FROM barrier WHERE kind > 5; " + (wasOld ? oldClaim : ""))
-  let writer = try #require(world.writers[.timeline])
-  let partition = PartitionName(.userActions, owner.partition(of: MemoryLog.counts[.userActions]))
-  let end = try #require(writer.offsets(of: partition)).next
-  #expect(writer.claim([partition: 0..<end]).isEmpty)
+  try revert(world, "DELETE FROM barrier WHERE kind > 5; " + (wasOld ? oldClaim : ""))
   #expect(try world.differences().isEmpty == wasOld)
 }
 
@@ -204,37 +276,11 @@ func aLockDoesNotKeepABackdatedFollow(_ store: Store, isImported: Bool) throws {
 @Test(arguments: Store.allCases) func resultsWithoutTheTablesOfPrivateAccountsGetThem(_ store: Store) throws {
   let world = try World(store)
   let post = try world.add(owner, .post(text: "a"))
-  try change(world, "DROP TABLE reply_limit; DROP INDEX bond_lock; DROP INDEX bond_accepted; DROP INDEX ended_accepted")
+  try revert(world, "DROP TABLE reply_limit; DROP INDEX bond_lock; DROP INDEX bond_accepted; DROP INDEX ended_accepted")
   #expect(try world.post(post)?.text == "a")
   try world.add(owner, .limitReplies(post, .followers))
   #expect(try world.post(post)?.repliers == .followers)
   #expect(try world.differences() == [])
-}
-
-@Test func theFirstLockSealsItsFilesAgainstEarlierReleases() throws {
-  let world = try World(.files)
-  func readLikeRelease4(_ sink: String, _ sql: String) -> Bool {
-    (try? Connection(path: "\(world.folder.path)/\(sink)/user-actions-1.1.db", .read).execute(sql)) != nil
-  }
-  let reads = [
-    ("timeline", "SELECT app_id FROM post"), ("timeline", "SELECT about FROM stub"),
-    ("timeline", "SELECT user FROM barrier INDEXED BY barrier_blocker WHERE kind = 3"),
-    ("search-index", "SELECT about FROM doc"),
-  ]
-  #expect(reads.allSatisfy(readLikeRelease4))
-  try world.add(owner, .lock)
-  #expect(!reads.contains(where: readLikeRelease4))
-}
-
-@Test func theFirstLockSealsTheDatabaseAgainstEarlierReleases() throws {
-  let world = try World(.database)
-  let database = try #require(world.database)
-  let catalog = try database.generations(of: .timeline)[0].schema.replacing("timeline_1", with: "platform")
-  let usable = "SELECT 1 FROM \(catalog).generation WHERE sink = 'timeline' AND (ready IS NOT NULL OR version = 5)"
-  #expect(try database.pool.connect().run(usable).count == 1)
-  try world.add(owner, .lock)
-  #expect(try database.pool.connect().run(usable).count == 0)
-  #expect(try database.generations(of: .timeline).inUse.map(\.isReady) == [true])
 }
 
 @Test func theRecordOfALockIsASuspensionWithoutItsNewField() throws {

@@ -28,9 +28,9 @@ enum PlatformCommand {
   static let command: Command = Command(
     "platform", summary: "Start the social platform on any Kafka cluster",
     discussion: """
-      Starts a gateway and the consumers, creates missing topics, and restarts processes that die. Ctrl-C stops all of
-      them cleanly. `streamsocial up` does the same together with a cluster. Results are in DIR/platform. With
-      --database they are in PostgreSQL; then run the same command on several machines, which share the work.
+      Starts a gateway, the consumers and the eraser, creates missing topics, and restarts processes that die. Ctrl-C
+      stops all of them cleanly. `streamsocial up` does the same together with a cluster. Results are in DIR/platform.
+      With --database they are in PostgreSQL; then run the same command on several machines, which share the work.
       """,
     options: [
       SharedOptions.bootstrapServers.spec, SharedOptions.dataDirectory.spec, ownPort.spec, Up.detach.spec,
@@ -124,7 +124,7 @@ enum PlatformCommand {
     let platform = try LocalPlatform(options) { url in await WorkerThread.run { hasStarted(url) } }
     let acceptsPartialLog: Bool = arguments[ResultOptions.partialLog]
     platform.beforeLaunch {
-      try await refuseDeletedLog(arguments, on: options.bootstrapServers)
+      try await checkLog(arguments, on: options.bootstrapServers)
       let gaps: AcceptedGaps? = acceptsPartialLog ? try await PlatformTopics.presentGaps(on: options.bootstrapServers) : nil
       try PartialLog.setForStart(gaps, in: options.directory.path)
     }
@@ -132,7 +132,10 @@ enum PlatformCommand {
   }
 
   /// The processes check it too, but only their logs would show the reason. They also report all other errors.
-  private static func refuseDeletedLog(_ arguments: Arguments, on servers: String) async throws {
+  private static func checkLog(_ arguments: Arguments, on servers: String) async throws {
+    do throws(ConsumerError) { try await PlatformTopics.protect(on: servers, say: Up.say) } catch {
+      if case .topicExpires = error { throw error }
+    }
     guard let views = try? SharedOptions.results(arguments) else { return }
     do throws(ConsumerError) { try await DeletedLog.check(for: views, on: servers) } catch {
       if case .topicNotMade = error { throw error }
@@ -160,8 +163,8 @@ enum PlatformCommand {
   static func port(beside arguments: Arguments) throws -> Int {
     try GatewayAccess.checkLogin(arguments)
     let port = arguments[port]
-    let erases = try EraseCommand.eraserWords(arguments) != nil
-    if erases, port == 0 { throw UsageError("--erase needs the platform, but --gateway-port is 0", path: arguments.path) }
+    let erases = try EraseCommand.isRequested(arguments)
+    if erases, port == 0 { throw UsageError("erasure needs the platform, but --gateway-port is 0", path: arguments.path) }
     guard port > 0, let obstacle = LocalPlatform.obstacle(gatewayPort: port) else { return port }
     guard !arguments.has(Self.port), !erases, GatewayAccess.words(arguments).isEmpty else { throw obstacle }
     Up.say("no platform: \(obstacle)")

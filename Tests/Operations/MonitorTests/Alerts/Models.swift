@@ -100,7 +100,7 @@ enum Models {
     },
     Trouble("ErasureOverdue", says: "not erased after 28 days") {
       $0.platform = platform(.ready)
-      $0.platform?.erasure = .init(oldestDeletion: $0.at - 28 * 86_400_000, isInUse: true)
+      $0.platform?.erasure = .init(oldestDeletion: $0.at - 28 * 86_400_000, isInUse: false)
     } unknown: {
       $0.platform = platform(.starting)
     },
@@ -178,7 +178,7 @@ enum Models {
     } unknown: {
       $0.groups[0].progress = .unknown
     },
-    Trouble("GroupStalled", "group analytics", says: "commits nothing new") {
+    Trouble("GroupStalled", "group analytics", says: "has members but is stalled") {
       $0.groups[0].progress = .stalled
     } unknown: {
       $0.groups[0].progress = .unknown
@@ -188,6 +188,7 @@ enum Models {
       $0.groups[0].lagMilliseconds = 90_000
       $0.groups[0].lagTrendPerSecond = 250
     } unknown: {
+      $0.groups[0].progress = .unknown
       $0.groups[0].lagMilliseconds = nil
     },
     Trouble("RecordsGivenUp", "group analytics", says: "has given up 2 records without a dead letter") {
