@@ -20,7 +20,7 @@ MISSING = "not measured"
 
 # The README's comparison. For each of its rows, the row in a report of `one-broker`.
 COMPARISON = {
-    "**With fsync** (default of `up`), 10,000 records/s: CPU per record, µs": "steady-fsync: CPU per record, µs",
+    "**With fsync** (our default), 10,000 records/s: CPU per record, µs": "steady-fsync: CPU per record, µs",
     "End-to-end latency at that rate, p50, ms": "steady-fsync: end-to-end latency p50, ms",
     "End-to-end latency at that rate, p99, ms": "steady-fsync: end-to-end latency p99, ms",
     "Produce at full speed, records/s": "full-fsync: produce, records/s",

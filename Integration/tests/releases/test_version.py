@@ -7,8 +7,8 @@ import subprocess
 from support.paths import BROKER, PLATFORM, PROGRAM, ROOT
 
 
-def test_all_programs_print_the_newest_release_of_the_manual():
-    newest = re.findall(r"^\| (\d+\.\d+) \|", (ROOT / "docs/reference/releases.md").read_text(), re.MULTILINE)[-1]
+def test_all_programs_print_the_newest_release_of_the_changelog():
+    newest = re.findall(r"^## (\d+\.\d+)", (ROOT / "CHANGELOG.md").read_text(), re.MULTILINE)[0]
     for program in (PROGRAM, BROKER, PLATFORM):
         printed = subprocess.check_output([program, "--version"], text=True)
         commit = r"([0-9a-f]{8}(\.modified)?|unknown)"
