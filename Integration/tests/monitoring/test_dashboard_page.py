@@ -799,6 +799,22 @@ def test_no_tile_cuts_text_and_values_are_aligned(browser, size):
             assert found == {"cut": [], "ragged": 0}, f"{state}: {found}"
 
 
+def test_a_stalled_row_says_where_it_is_stuck_and_is_shown_among_many(browser):
+    def stall(model):
+        stuck = {"topic": "orders", "partition": 3, "unreadOffset": 5160, "progress": "STALLED"}
+        one = model["groups"][0]
+        model["groups"] = [one | {"name": f"a-{number}"} for number in range(300)]
+        model["groups"].append(one | {"name": "z", "progress": "STALLED", "stuck": stuck, "stuckPartitions": 1, "missed": 7})
+
+    with FakeDashboard("healthy", paced=False) as fake, browser.page(fake.address) as page:
+        fake.step()
+        live(page)
+        altered(fake, "model", stall)
+        fake.step()
+        for text in ("orders-3 at offset 5160", "missed 7 deleted events", "stuck"):
+            expect(page.locator("#groups-rows tr").first).to_contain_text(text)
+
+
 def test_changing_values_do_not_move_other_columns(browser):
     columns = """() => ["brokers", "groups", "topics"].map((table) =>
       [...document.querySelectorAll(`#${table}-table thead th`)].map((one) => Math.round(one.getBoundingClientRect().left)))"""
