@@ -93,8 +93,8 @@ struct FileSearch {
     let bits = SearchFile.placeBits
     let (source, place) =
       expression == nil
-      ? ("doc_row WHERE", "place")
-      : ("search CROSS JOIN doc_row ON place = search.rowid WHERE search MATCH ?7 AND", "search.rowid")
+      ? ("doc WHERE", "place")
+      : ("search CROSS JOIN doc ON place = search.rowid WHERE search MATCH ?7 AND", "search.rowid")
     let check = "AND NOT EXISTS (SELECT 1 FROM json_each(?8) WHERE NOT instr(' ' || search.terms || ' ', value))"
     // Within a millisecond, places have the order of the offsets.
     let rows = try file.statement(
