@@ -5,8 +5,10 @@ import Testing
 /// Marks of several classes, characters that decompose into marks, and one that case folding drops between them.
 private let runs = [
   "\u{301}\u{316}", "\u{300}\u{301}\u{323}\u{1e944}\u{334}", "\u{f73}\u{344}", "\u{301}\u{200d}\u{316}",
-  "\u{ff9e}\u{301}", "\u{345}\u{316}\u{301}",
+  "\u{ff9e}\u{301}",
 ]
+/// Case folding turns its first mark into a letter.
+private let runWithIota = "\u{345}\u{316}\u{301}"
 
 private func normalizedByICU(_ units: [UInt16], _ form: cicu_form) -> [UInt16] {
   var out = [UInt16](repeating: 0, count: 4 * units.count)
@@ -14,7 +16,7 @@ private func normalizedByICU(_ units: [UInt16], _ form: cicu_form) -> [UInt16] {
   return Array(out.prefix(Int(count)))
 }
 
-@Test(arguments: runs) func sortingLongRunsOfMarksChangesNoNormalForm(_ run: String) {
+@Test(arguments: runs + [runWithIota]) func sortingLongRunsOfMarksChangesNoNormalForm(_ run: String) {
   let text = "한 Ǻ" + String(repeating: run, count: 40) + "ß İ か" + String(repeating: run, count: 40)
   for form in [cicu_composed, cicu_decomposed, cicu_folded] {
     #expect(normalizedByICU(text.unitsToNormalize(to: form), form) == normalizedByICU(Array(text.utf16), form))
