@@ -49,7 +49,8 @@ def test_traffic_gets_its_own_token(secure):
 @pytest.mark.long
 def test_traffic_finds_the_key_and_the_credentials_of_a_separate_platform(start_cluster, tmp_path):
     cluster = start_cluster(brokers=1, options=["--secure"])
-    words = ["--command-config", cluster.directory / "client.properties", "--token-key", tmp_path / "key"]
+    words = ["-b", cluster.bootstrap, "--command-config", cluster.directory / "client.properties"]
+    words += ["--token-key", tmp_path / "key"]
     ok(PROGRAM, "platform", "--detach", "--gateway-port", free_port(), "--data-dir", tmp_path / "own", *words)
     try:
         ok(PROGRAM, "traffic", "--duration", 1, "--rate", 20, "--data-dir", tmp_path / "own")
