@@ -457,7 +457,8 @@ def test_hidden_profiles_take_no_places_in_a_search_for_people(app, number, kind
     if kind == "block":
         app.send([event(kind, user, target_id=viewer) for user in hidden])
     else:
-        app.send([event(kind, viewer, target_id=user, reason="spam") for user in hidden])
+        reason = {"reason": "spam"} if kind == "suspend" else {}
+        app.send([event(kind, viewer, target_id=user, **reason) for user in hidden])
     for text in (f"n{kind}", f"h{kind}"):
         assert app.gateway.get(f"/v1/people?q={text}&as={viewer}")["people"] == [wanted]
 
