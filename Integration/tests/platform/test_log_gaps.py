@@ -784,6 +784,8 @@ def test_erasure_and_exports_report_events_that_added_partitions_have_misplaced(
     assert json.loads(site.erase("-o", "json"))["partitions_with_misplaced_events"] == ["user-actions-1"]
     assert "is erased, except in the log and the views" in site.erase()
     status = ["status", "-b", site.broker.bootstrap]
+    copy = until(lambda: re.search(r"misplaced-deletions-\w+", site.machine.command(*status).text), 90, "they count")
+    site.erase("--dismiss", copy[0])
     until(lambda: "Erasure does not see deletions" in site.machine.command(*status).text, 90, "status names them")
 
 
