@@ -37,8 +37,8 @@ import Testing
   let logs = [0, 1].map { PartitionName(.userActions, $0) }.map { ($0, world.log.range($0)) }
   let writer = try #require(world.writers[.timeline])
   #expect(writer.claim(Dictionary(uniqueKeysWithValues: logs)).isEmpty)
-  try world.add(1, .post(text: "after"))
-  #expect(try world.timeline(1) == ["after", "before"])
+  #expect(try world.timeline(1) == ["before"])
+  #expect(try world.differences() == [])
   // This fails if it is missing.
   try change(world, "DROP INDEX barrier_blocker")
 }
