@@ -162,7 +162,8 @@ def test_a_worker_is_told_which_right_it_lacks(guarded, prepared, operation):
 
 @pytest.mark.embedded_only
 def test_a_worker_without_describe_configs_follows_the_offset_reset_of_its_group(guarded, prepared):
-    guarded.command("groups", "config", "mailers", "share.auto.offset.reset=latest", "-b", guarded.bootstrap)
+    settings = ["share.auto.offset.reset=latest", "share.isolation.level=read_committed"]
+    guarded.command("groups", "config", "mailers", *settings, "-b", guarded.bootstrap)
     denial = matrix.entry(matrix.GROUP, "mailers", matrix.DESCRIBE_CONFIGS, matrix.OPERATOR) | {"permission_type": 2}
     with guarded.connect(guarded.coordinator("mailers")) as connection:
         assert ask(connection, "CreateAcls", 3, {"creations": [denial]})["results"][0]["error_code"] == 0
