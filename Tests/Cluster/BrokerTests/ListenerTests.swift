@@ -41,7 +41,7 @@ import Testing
     "advertised.listeners=PLAINTEXT://a:0", "advertised.listeners=PLAINTEXT://<your host>:1",
     "advertised.listeners=PLAINTEXT://http://a:1", "advertised.listeners=PLAINTEXT://a:1 PLAINTEXT://b:1",
     "listeners=PLAINTEXT://[::]:1,CONTROLLER://:2", "listeners=PLAINTEXT://:2,CONTROLLER://127.0.0.1:2",
-    "listeners=SSL://a:1,CONTROLLER://:2", "listeners=OTHER://a:1,CONTROLLER://:2",
+    "listeners=SASL_SSL://a:1,CONTROLLER://:2", "listeners=OTHER://a:1,CONTROLLER://:2",
     "listener.security.protocol.map=PLAINTEXT:SSL,plaintext:PLAINTEXT", "inter.broker.listener.name=CONTROLLER",
     "security.inter.broker.protocol=SSL\ninter.broker.listener.name=PLAINTEXT", "controller.quorum.voters=1@:2",
     "controller.quorum.voters=1@a:2,2@a:2", "controller.quorum.voters=2@a:2",
