@@ -92,7 +92,10 @@ package enum PortOwner {
     }
   }
 
-  private static func read(_ path: String) -> String { SmallFile.text(of: path) ?? "" }
+  /// Not `SmallFile.text`, which refuses the NUL bytes between a process's arguments.
+  private static func read(_ path: String) -> String {
+    String(decoding: SmallFile.bytes(of: path) ?? [], as: UTF8.self)
+  }
 
   private static func link(_ path: String) -> String? {
     var buffer = [CChar](repeating: 0, count: 4096)
