@@ -15,8 +15,9 @@ final class Bench {
   private(set) var log: [Event] = []
 
   /// Most tests have only the rows that they are about, and may undo their own earlier imports. With `isStrict`, the
-  /// options are the command's defaults.
+  /// options are the command's defaults and `--all-public`.
   init(isStrict: Bool = false) {
+    options.isAllPublic = true
     options.allowsPartial = !isStrict
     options.allowsPublishing = !isStrict
     options.allowsDeletions = !isStrict

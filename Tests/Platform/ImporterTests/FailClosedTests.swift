@@ -33,7 +33,7 @@ func aRuleThatMatchesNothingStopsTheImport(_ line: String) throws {
 
 @Test(arguments: ["is_private", "banned", "deleted"]) func publicValuesDoNotCancelAMeaning(_ meaning: String) throws {
   let bench = Bench(isStrict: true)
-  bench.options.meanings = try meanings("file,column,meaning,public\nusers.csv,xq,\(meaning),\"t,f\"")
+  bench.options.meanings = try meanings("file,column,meaning,public\nusers.csv,xq,\(meaning),\"t,f\"\n,lang,ignore,")
   _ = try bench.run(files: ["users.csv": "id,xq\n7,t\n", "posts.csv": onePost])
   #expect(bench.log.types == (meaning == "is_private" ? [.lock, .profile, .post] : []))
 }

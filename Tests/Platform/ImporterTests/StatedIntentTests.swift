@@ -12,6 +12,7 @@ extension Bench {
 @Test(arguments: [nil, "id,name\n7,Ada\n", "id,banned\n7,f\n"])
 func anImportStopsUnlessSomebodySaysWhoIsPrivate(_ users: String?) throws {
   let bench = Bench(isStrict: true)
+  bench.options.isAllPublic = false
   let files = (users.map { [("users.csv", $0)] } ?? []) + [("posts.csv", posts("lang", ["en"]))]
   #expect(try bench.run(files.map { ($0, Array($1.utf8)) }).isEmpty && bench.askedOptions == ["all-public"])
   bench.options.isAllPublic = true
@@ -20,7 +21,6 @@ func anImportStopsUnlessSomebodySaysWhoIsPrivate(_ users: String?) throws {
 
 @Test func onlyNewUsersNeedTheStatement() throws {
   let bench = Bench(isStrict: true)
-  bench.options.isAllPublic = true
   _ = try bench.run(posts("lang", ["en"]))
   bench.options.isAllPublic = false
   #expect(try bench.run(posts("lang", ["en", "en"])).texts == ["p1", "p2"])
