@@ -42,6 +42,10 @@ package struct RecordInput {
     if reader != nil, !isText {
       reader?.add(chunk)
     } else {
+      if isText, chunk.isEmpty, lineNumber == 0, lines.rest.dropLast().contains(0x0D) {
+        throw RecordInputError(
+          reason: "its lines end with CR alone. Convert them with tr '\\r' '\\n', or add --binary to send one record")
+      }
       for line in lines.add(chunk) {
         lineNumber += 1
         if let record = try record(in: isText ? content(of: line) : line) { records.append(record) }

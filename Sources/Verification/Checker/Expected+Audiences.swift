@@ -98,7 +98,7 @@ extension Expected {
     ]
   }
 
-  /// Accepts what release 0.5 has stored differently in a timeline that it began.
+  /// Accepts what a migrated timeline has stored differently.
   func excuseRelease5(wanted: inout [String: Set<String>], found: inout [String: Set<String>]) {
     guard found["inherited"] != nil, wanted["arrival"] != nil else { return }
     for table in ["arrival", "mark_arrival"] { wanted[table] = found[table] ?? [] }

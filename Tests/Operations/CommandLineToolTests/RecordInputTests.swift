@@ -44,6 +44,12 @@ import Testing
     #expect(try pairs(records("\u{FEFF}a\r\n".utf8, .values, isBinary: true)) == ["null|\u{FEFF}a\r"])
   }
 
+  @Test func linesThatEndWithReturnAloneAreRefused() throws {
+    #expect(throws: RecordInputError.self) { try records("ada:a\rbob:b\r".utf8, keyed) }
+    #expect(try pairs(records("ada:a\rb\n".utf8, keyed)) == ["ada|a\rb"])
+    #expect(try pairs(records("ada:a\rb".utf8, keyed, isBinary: true)) == ["ada|a\rb"])
+  }
+
   @Test func onlyAnUnfinishedLineIsHeldBack() throws {
     for form in [json, keyed, .values, .format(try RecordFormat(parsing: "%v;"))] {
       var input = try RecordInput(form, isBinary: false)

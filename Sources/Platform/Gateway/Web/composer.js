@@ -71,10 +71,6 @@ export function loadDraft() {
   text.value = localStorage.getItem(draftKey()) ?? "";
 }
 
-// Release 0.5 stored one draft for all users.
-const sharedDraft = localStorage.getItem("draft");
-if (sharedDraft) localStorage.setItem(draftKey(), sharedDraft);
-localStorage.removeItem("draft");
 loadDraft();
 
 text.oninput = () => {

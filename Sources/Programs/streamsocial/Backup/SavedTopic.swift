@@ -14,7 +14,7 @@ struct SavedTopic {
   /// The values that the topic took from its cluster.
   var defaults: [String: String]
   /// The partitions that no longer had their first records. For `user-actions`, also those that lacked later ones. Nil
-  /// if release 0.5 has written the file.
+  /// if the file has no such list.
   var truncated: [Int32]?
 
   init(_ topic: TopicDescription, _ all: [TopicSetting]) {
