@@ -86,6 +86,8 @@ def test_records_of_the_platform_are_never_copied(cluster, topic):
     assert work(cluster, queue(cluster, f"{topic}-notes"), f"beside-{topic}").code == 0
     refused = work(cluster, topic, f"beside-{topic}")
     assert refused.code == 1 and "a group of its own" in refused.error
+    refused = work(cluster, f"{topic}-notes", f"of-{topic}")
+    assert refused.code == 1 and "keeps no copies" in refused.error
 
 
 def test_a_worker_with_only_read_starts_after_the_commands_that_it_prints(cluster):

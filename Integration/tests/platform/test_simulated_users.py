@@ -15,6 +15,11 @@ SHORT = ["--duration", 1, "--rate", 100]
 DONE = (0, 12)
 
 
+def test_the_demo_does_not_ignore_named_brokers(tmp_path):
+    ended = run(PROGRAM, "demo", "-b", "127.0.0.1:1", "--data-dir", tmp_path / "demo")
+    assert ended.code == 2 and "--engine external" in ended.error
+
+
 def test_a_platform_with_a_real_user_is_refused_unless_forced(start_cluster):
     cluster = start_cluster(brokers=1, platform=True)
 

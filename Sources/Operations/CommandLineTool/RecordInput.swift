@@ -28,7 +28,7 @@ package struct RecordInput {
     case .values: break
     case .format(let format):
       isText = isText && format.isLines
-      reader = try RecordReader(format, keepsFieldsInLines: isText)
+      reader = try RecordReader(format, keepsFieldsInRecords: !isBinary)
     }
     self.isText = isText
   }

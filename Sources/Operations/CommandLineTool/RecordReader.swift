@@ -14,14 +14,15 @@ public struct RecordReader: Sendable {
   /// The number of records returned so far.
   public private(set) var count = 0
 
-  private let keepsFieldsInLines: Bool
+  /// The bytes that end a record, if no field may contain them.
+  private var terminator: [UInt8]?
 
-  /// - Parameter keepsFieldsInLines: whether a line that lacks a delimiter is an error. Otherwise its field continues in
-  ///   the next line.
+  /// - Parameter keepsFieldsInRecords: whether a record that lacks a delimiter is an error. Otherwise its field continues
+  ///   in the next record.
   /// - Throws: if the format has fields that cannot be read, or two text fields with nothing between them.
-  public init(_ format: RecordFormat, keepsFieldsInLines: Bool = false) throws(RecordInputError) {
+  public init(_ format: RecordFormat, keepsFieldsInRecords: Bool = false) throws(RecordInputError) {
     pieces = format.pieces
-    self.keepsFieldsInLines = keepsFieldsInLines
+    if keepsFieldsInRecords, case .literal(let last) = pieces.last { terminator = last.last == 0x0A ? [0x0A] : last }
     try Self.check(format.pieces, inHeader: false)
   }
 
@@ -137,12 +138,12 @@ public struct RecordReader: Sendable {
       end = from + size
     } else if let delimiter {
       let place = buffer.firstIndex(ofBytes: delimiter, from: from)
-      if keepsFieldsInLines, !delimiter.contains(0x0A),
-        buffer.firstIndex(ofByte: 0x0A, in: from..<(place ?? buffer.count)) != nil
+      if let terminator, delimiter.firstIndex(ofBytes: terminator, from: 0) == nil,
+        let recordEnd = buffer.firstIndex(ofBytes: terminator, from: from), recordEnd < place ?? buffer.count
       {
         throw .wrong(
-          "its line lacks “\(String(decoding: delimiter, as: UTF8.self))”. For lines with an optional key, use "
-            + "--key-delimiter, and for whole lines --raw. If fields may span lines, add --binary")
+          "it lacks “\(String(decoding: delimiter, as: UTF8.self))”. For lines with an optional key, use "
+            + "--key-delimiter, and for whole lines --raw. If a field may contain the end of a record, add --binary")
       }
       guard let found = place ?? (isAtEnd && mayEndHere ? buffer.count : nil) else { throw .needsMore }
       end = found

@@ -89,6 +89,13 @@ import Testing
     #expect(try pairs(records("ada\nbob 2\n".utf8, form, isBinary: true)) == ["ada\nbob|2"])
   }
 
+  @Test(arguments: [("%k,%v\\r\\n", "a,1\r\nb\r\nc,3\r\n"), ("%k,%v;", "a,1;b;c,3;")])
+  func aRecordThatLacksADelimiterIsRefusedInEveryFormat(format: String, text: String) throws {
+    let form = RecordInput.Form.format(try RecordFormat(parsing: format))
+    #expect(throws: RecordInputError.self) { try records(text.utf8, form) }
+    #expect(try pairs(records(text.replacing("b", with: "b,2").utf8, form)) == ["a|1", "b|2", "c|3"])
+  }
+
   @Test func onlySomeFormatsAreLinesOfText() throws {
     for format in ["%v\\n", "%p,%k,%v{hex}\\n"] { #expect(try RecordFormat(parsing: format).isLines) }
     for format in ["%v", "%V %v\\n", "%p{big4}%v\\n", "%v\\r\\n"] {

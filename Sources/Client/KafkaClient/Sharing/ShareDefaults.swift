@@ -92,16 +92,21 @@ struct ShareDefaults {
     return Dictionary(own.map { ($0.name, $0.value) }) { $1 }
   }
 
-  /// A group that got its copies for other topics must not begin to copy the platform's records.
+  /// One setting decides about copies for all topics of a group. The platform's records must get none, and other jobs
+  /// must not go without them for that reason.
   private func checkCopies(_ settings: [String: String]) async throws(BrokerError) {
-    let ofPlatform = topics.filter(Self.isOfPlatform)
-    guard case .kept(let target, withCopies: true) = Self.failedJobs(settings), !ofPlatform.isEmpty else { return }
+    guard case .kept(let target, let withCopies) = Self.failedJobs(settings) else { return }
+    let misfits = topics.filter { Self.isOfPlatform($0) == withCopies }
+    if misfits.isEmpty { return }
     let started = try await ShareStarts(group: group, coordinator: coordinator).startedTopics()
-    guard !started.isEmpty, let added = ofPlatform.first(where: { !started.contains($0) }) else { return }
+    let hasOtherKind = started.contains { withCopies || Self.isOfPlatform($0) }
+    guard hasOtherKind, let added = misfits.first(where: { !started.contains($0) }) else { return }
+    let reason =
+      withCopies
+      ? "copies failed records to \(target), where erasure cannot reach them"
+      : "reads the platform's topics, so it keeps no copies of failed jobs"
     throw .refused(
-      code: .policyViolation,
-      message: "share group \(group) copies failed records to \(target), where erasure cannot reach them. Read "
-        + "\(added) with a group of its own")
+      code: .policyViolation, message: "share group \(group) \(reason). Read \(added) with a group of its own")
   }
 
   private func setEssentials(missingFrom stated: [String: String]) async throws(BrokerError) -> [Change] {

@@ -172,6 +172,8 @@ enum Demo {
           path: arguments.path)
       }
       options.cluster.bootstrapServers = arguments[SharedOptions.bootstrapServers]
+    } else if arguments.has(SharedOptions.bootstrapServers) {
+      throw UsageError("the demo starts its own brokers. To use yours, add --engine external", path: arguments.path)
     }
     options.rate = arguments[rate]
     options.durationSeconds = arguments[duration]
