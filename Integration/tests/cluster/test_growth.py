@@ -176,7 +176,7 @@ def test_the_platform_outlives_its_first_brokers(start):
         cluster.await_share(old + 3)
         cluster.ask("voters", "replace", old, old + 3)
     cluster.ask("nodes", "remove", 1, 2, 3)
-    until(lambda: processes() == [cluster.servers(4, 5, 6)] * 6, 90, "all six processes have the new brokers")
+    until(lambda: processes() == [cluster.servers(4, 5, 6)] * 7, 90, "all seven processes have the new brokers")
     cluster.wait_until_healthy()
     written = gateway.post({"type": "post", "user_id": 7, "text": "moved"})
     until(lambda: gateway.get(f"/v1/search?q=moved&after={written['at']}")["posts"], 30, "search finds it")
