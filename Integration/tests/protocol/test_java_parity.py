@@ -51,6 +51,7 @@ DIFFERENCES = {
     "streamsocial.retry.backoff.ms": r"incrementalAlterConfigs GROUP:writers SET streamsocial.retry.backoff.ms 100",
     "An unknown setting of a broker is rejected": r"incrementalAlterConfigs BROKER:1 SET unknown 1",
     "is not copied into the metadata": r"describeConfigs BROKER:/min.insync.replicas/.*|.*/min.insync.replicas/source",
+    "brokers fsync before they acknowledge": r"describeConfigs TOPIC:small/flush.messages/synonyms/value",
     "The synonyms of a setting": (
         r"describeConfigs (CLIENT_METRICS:.*|GROUP:.*/(streams|\w+.assignment).*|BROKER:1/log.retention.ms"
         r"|TOPIC:small/(remote.*|.*replicas|segment.*ms|flush.ms|retention.ms))/synonyms.*"
