@@ -59,7 +59,7 @@ import Testing
   #expect(try kept() == 64)
   try model.execute(
     """
-    CREATE TRIGGER stop BEFORE INSERT ON author WHEN new.place = 2
+    CREATE TRIGGER stop BEFORE INSERT ON ranking
     BEGIN SELECT raise(ABORT, 'the process died'); END
     """)
   #expect(throws: DatabaseError.self) { try reader.buildModel() }
