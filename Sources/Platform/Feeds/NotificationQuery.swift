@@ -60,8 +60,9 @@ struct Inbox {
 
   /// The most follows of a private account that count in a half day, because each needs look-ups.
   private static let maximumRequests = 500
-  /// How many of a group's newest shares are checked for private accounts. Older ones are checked before they are named.
-  private static let checkedShares = 100
+  /// How many of a group's newest shares or replies are checked for private accounts. Older ones are checked before they
+  /// are named.
+  private static let checkedReactions = 100
 
   private var view: TimelineView { feed.view }
   private var viewer: Viewer { feed.viewer }
@@ -204,7 +205,10 @@ struct Inbox {
       let keys = open.map(\.key)
       let lists = try rows.newest(in: keys, count: depth).map { Array($0.sorted { $0.id > $1.id }.prefix(depth)) }
       let candidates = zip(lists, try lateReactions(in: open)).map { $0 + $1 }
-      if depth > Self.checkedShares { try barPrivateShares(in: keys, lists, &barred) }
+      if depth > Self.checkedReactions {
+        try barPrivateShares(in: keys, lists, &barred)
+        try barPrivateReplies(in: withPrivatePast(keys), count: depth, &barred)
+      }
       try barComments(among: zip(keys, candidates).filter { costly.contains($0.0) }.flatMap { $0.1 }, &barred)
       try feed.loadBlocks(with: candidates.joined().map(\.reaction.user))
       let unreadIDs = try unread(in: keys, candidates)
@@ -344,7 +348,10 @@ struct Inbox {
     }
     var barred = BarredReactions(ids: ids)
     let shared = groups.map(\.key).filter { $0.kind == .share }
-    if !shared.isEmpty { try barPrivateShares(in: shared, rows.newest(in: shared, count: Self.checkedShares), &barred) }
+    if !shared.isEmpty {
+      try barPrivateShares(in: shared, rows.newest(in: shared, count: Self.checkedReactions), &barred)
+    }
+    try barPrivateReplies(in: withPrivatePast(groups.map(\.key)), count: Self.checkedReactions, &barred)
     return barred
   }
 

@@ -263,6 +263,7 @@ public struct ExpectedAnswers {
         event.type == "follow" || post(event.about).map(shows) == true && !hasMutedThread(of: event)
       else { continue }
       if event.type == "share", !reads(event.user) { continue }
+      if event.type == "comment", !keepsAudience(of: event) { continue }
       if event.type == "follow", isRemoved(event.user, by: viewer) { continue }
       var kind = event.type
       if kind == "follow", isLocked(viewer), !isAccepted(event.user, by: viewer) {

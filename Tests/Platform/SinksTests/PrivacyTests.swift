@@ -161,6 +161,17 @@ func onlyAnImportsOwnUnlockOpensTheRepliesOfTheAppsPast(_ store: Store, isImport
   }
 }
 
+@Test(arguments: Store.allCases) func aReplyThatStaysPrivateNotifiesNoStranger(_ store: Store) throws {
+  let world = try World(store)
+  let question = try world.add(stranger, .comment(world.add(owner, .post(text: "a")), text: "question"))
+  try world.lockWithFriend()
+  try world.add(friend, .comment(question, text: "private answer"))
+  try world.add(owner, .unlock)
+  #expect(try world.inbox(stranger) == [])
+  try world.add(4, .comment(question, text: "public answer"))
+  #expect(try world.inbox(stranger).map(\.names) == [[4]])
+}
+
 @Test func aSlowClockDatesNoReplyBeforeTheLock() throws {
   let world = try World(.files)
   let reply = world.event(friend, .comment(try world.add(owner, .post(text: "a")), text: "reply"))
