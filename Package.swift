@@ -425,7 +425,7 @@ let programs: [Target] = part(
       dependencies: [
         "WebTokens", "PostgresResults",
         "Eraser", "Gateway", "Consumers", "Sinks", "KafkaClient", "ClusterHost", "CommandLineTool", "ProcessResources",
-        "Primitives", "Social", "CRelease", "Secrets",
+        "Primitives", "Social", "CRelease", "Secrets", "PosixFiles",
       ],
       swiftSettings: strict),
     .executableTarget(

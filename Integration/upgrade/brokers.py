@@ -16,13 +16,11 @@ class Brokers(Nodes):
     def __init__(self, directory, servers):
         super().__init__(directory)
         self.servers = servers
-        self.programs: dict[int, pathlib.Path] = {}
 
     def replace(self, broker: int, program: pathlib.Path) -> None:
         """Stops the broker, starts it with this program, and waits until it is in sync."""
         self.stop(broker)
         self.launch(broker, program)
-        self.programs[broker] = program
         self.wait_until_whole()
 
     def wait_until_whole(self, limit=90):
