@@ -326,7 +326,7 @@ let operations: [Target] = part(
       "Dashboard",
       [
         "HTTPServer", "EventLoop", "Monitor", "KafkaClient", "BrokerMetrics", "Wire", "Records", "Primitives",
-        "CDashboardWeb", "TopicRules",
+        "CDashboardWeb", "TopicRules", "Administration",
       ],
       exclude: ["Web"]),
     .target(name: "CDashboardWeb"),
@@ -339,6 +339,9 @@ let operations: [Target] = part(
       settings: testable),
     library(
       "Takeover", ["Primitives", "Wire", "Records", "Settings", "Security", "Mirroring", "ClusterQueries"],
+      settings: testable),
+    library(
+      "Administration", ["Primitives", "Wire", "Records", "Settings", "KafkaClient", "CommandLineTool"],
       settings: testable),
     library("CommandLineTool", ["Primitives", "JSON"], settings: testable),
   ])
@@ -417,7 +420,7 @@ let programs: [Target] = part(
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
         "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",
         "Importer", "Settings", "Postgres", "Database", "Mirroring", "Takeover", "Redundancy", "Secrets",
-        "TopicRules",
+        "TopicRules", "Administration",
       ], swiftSettings: strict),
     .executableTarget(name: "streamsocial-broker", dependencies: ["BrokerProcess"], swiftSettings: strict),
     .executableTarget(
@@ -559,6 +562,7 @@ let testParts: [[Target]] = [
       tests("DashboardTests", ["Dashboard", "HTTPTestClient", "Records"]),
       tests("MonitorTests", ["Monitor", "HTTPTestClient"]),
       tests("TakeoverTests", ["Takeover"]),
+      tests("AdministrationTests", ["Administration"]),
       tests("CommandLineToolTests", ["CommandLineTool"]),
       tests("ClusterHostTests", ["ClusterHost", "HTTPTestClient"]),
     ]),
