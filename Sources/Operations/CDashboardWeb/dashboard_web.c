@@ -64,6 +64,9 @@ static const struct dashboard_web_file files[] = {
     {"/messages.js", "text/javascript; charset=utf-8", (text){
 #embed "../Dashboard/Web/messages.js" suffix(, 0)
     }},
+    {"/offsets.js", "text/javascript; charset=utf-8", (text){
+#embed "../Dashboard/Web/offsets.js" suffix(, 0)
+    }},
     {"/page.css", "text/css; charset=utf-8", (text){
 #embed "../Dashboard/Web/page.css" suffix(, 0)
     }},
@@ -87,6 +90,9 @@ static const struct dashboard_web_file files[] = {
     }},
     {"/shares.js", "text/javascript; charset=utf-8", (text){
 #embed "../Dashboard/Web/shares.js" suffix(, 0)
+    }},
+    {"/skip.js", "text/javascript; charset=utf-8", (text){
+#embed "../Dashboard/Web/skip.js" suffix(, 0)
     }},
     {"/stream.js", "text/javascript; charset=utf-8", (text){
 #embed "../Dashboard/Web/stream.js" suffix(, 0)
