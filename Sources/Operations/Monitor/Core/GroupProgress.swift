@@ -3,8 +3,9 @@ import Primitives
 
 /// Follows the consumer groups: their lag in events and time, its trend, and a verdict.
 ///
-/// A group gets the worst verdict of its partitions (`PartitionProgress`). It is UNKNOWN if it has committed nothing,
-/// or if its coordinator or a leader did not answer. A group that waits for its turn keeps its last view.
+/// A group gets the worst verdict of its partitions (`PartitionProgress`). It is UNKNOWN if it has neither
+/// offsets nor assigned partitions, or if its coordinator or a leader did not answer. A group that waits for its turn
+/// keeps its last view.
 public struct GroupProgress: Sendable {
   /// If a coordinator is silent, its groups are shown as unknown, and removed after this time. Milliseconds.
   static let forgetAfter: Int64 = 300_000
@@ -81,7 +82,7 @@ public struct GroupProgress: Sendable {
       let partitions = follow(positions, of: group, &memory.tracks, at: at)
       var view = summary(of: group, partitions, memory.tracks, at: at)
       if view.progress == memory.view.progress { view.since = memory.view.since }
-      memory.noteConsumed(positions, at: at)
+      memory.noteConsumed(positions.filter(\.hasCommit), at: at)
       view.consumedPerSecond = memory.consumedPerSecond
       memory.view = view
     } else {
@@ -102,7 +103,7 @@ public struct GroupProgress: Sendable {
     var partitions: [GroupView.Partition] = []
     for position in positions {
       var partition = GroupView.Partition(topic: position.topic, partition: position.partition, progress: .unknown)
-      partition.committed = position.committed
+      partition.committed = position.hasCommit ? position.committed : nil
       partition.member = position.member
       partition.client = position.client
       let extent = log(position.place, at: at)
@@ -110,7 +111,7 @@ public struct GroupProgress: Sendable {
         Backlog(
           committed: position.committed, start: $0.start, end: $0.end, unread: position.unread, unfinished: position.lag)
       }
-      partition.missed = backlog?.missed
+      partition.missed = position.hasCommit ? backlog?.missed : 0
       if group.isShareGroup, position.lag == nil { backlog = nil }
       var track =
         tracks.removeValue(forKey: position.place)
@@ -141,7 +142,7 @@ public struct GroupProgress: Sendable {
     var view = GroupView(name: group.name, progress: isKnown ? .ok : .unknown, since: at)
     view.progress = partitions.reduce(view.progress) { $0.worse(of: $1.progress) }
     view.partitions = partitions
-    view.committedPartitions = partitions.count
+    view.committedPartitions = partitions.count { $0.committed != nil }
     view.missed = Self.missed(in: partitions)
     if group.isShareGroup, group.members != nil {
       // The brokers count such records themselves when a worker comes to them.
