@@ -37,6 +37,8 @@ def pytest_configure(config):
     # No broker of a test may take on the cloud identity of the machine.
     for name in [name for name in os.environ if name.startswith("AWS_")]:
         del os.environ[name]
+    # No command of a test may reach the cluster of the developer's default profile.
+    os.environ["STREAMSOCIAL_PROFILE"] = ""
 
 
 def pytest_report_header(config):

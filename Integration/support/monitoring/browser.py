@@ -14,7 +14,7 @@ CANDIDATES = (
     "chromium-headless-shell", "chromium", "chromium-browser", "google-chrome",
     "/Applications/Chromium.app/Contents/MacOS/Chromium",
 )
-SIZES = {"wide": (1440, 900), "laptop": (1200, 800), "narrow": (360, 740), "wall": (2560, 1440)}
+SIZES = {"wide": (1440, 900), "small": (1366, 768), "laptop": (1200, 800), "narrow": (360, 740), "wall": (2560, 1440)}
 # Only a failing test waits this long. With less, a busy machine would fail a sound page.
 PATIENCE_SECONDS = 30
 
@@ -69,6 +69,12 @@ def verdict(page, word, limit=PATIENCE_SECONDS):
 
 def tile(page, name):
     return page.locator(f"#tile-{name} .figure")
+
+
+def overflowing_tables(page) -> list[str]:
+    """The names of the tables that need sideways scrolling."""
+    wide = "[...document.querySelectorAll('.scroll')].filter((one) => one.scrollWidth > one.clientWidth)"
+    return page.evaluate(f"{wide}.map((one) => one.getAttribute('aria-label'))")
 
 
 def screenshot(page, name):

@@ -49,7 +49,7 @@ def test_records_that_the_topic_would_now_reject_are_restored_with_its_settings(
     cli("produce", topic, "--allow-expired", given=OLD + '{"key": "gone", "value": null}\n')
     cli("produce", topic, given="x" * 5000 + "\n" + "no key\n" * 300)
     strict = ["cleanup.policy=compact", "max.message.bytes=500", "message.timestamp.type=LogAppendTime"]
-    cli("topics", "alter", topic, *[f"--config={setting}" for setting in strict])
+    cli("topics", "alter", topic, "--yes", *[f"--config={setting}" for setting in strict])
     assert json.loads(cli("topics", "save", topic, file, "-o", "json"))["records"] == 303
     assert "303 records" in cli("topics", "restore", f"{topic}-2", file)
     assert records(cli, f"{topic}-2") == records(cli, topic)

@@ -199,7 +199,7 @@ def test_changes_without_a_controller_are_explained(cluster, topic):
     try:
         for words, undone in [
             (("create", "orphan"), "topic “orphan” was not created"),
-            (("alter", topic, "--config", "retention.ms=1000"), f"topic “{topic}” was not altered"),
+            (("alter", topic, "--config", "retention.ms=1000", "--yes"), f"topic “{topic}” was not altered"),
             (("delete", topic), f"topic “{topic}” was not deleted"),
         ]:
             ended = run(cluster.program, "topics", *words, "--timeout", 2, *place)

@@ -45,7 +45,7 @@ def test_a_restored_source_with_equal_epochs_and_offsets_stops_the_mirror(region
     east.up()
     write(east, "__posts", numbered("old", 2))
     follow(west, east.bootstrap)
-    assert "at the source" in at(west, "topics", "alter", "__posts", "--partitions", 2, code=1)
+    assert "at the source" in at(west, "topics", "alter", "__posts", "--partitions", 2, "--yes", code=1)
     west.down()
     east.down()
     shutil.rmtree(east.log_directory(1))

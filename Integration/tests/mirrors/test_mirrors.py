@@ -82,7 +82,7 @@ def test_a_mirror_keeps_bytes_offsets_and_settings_while_nodes_die(start: Start)
     for cluster in (east, west):
         cluster.make_whole()
     read = Member(east, "readers", "posts").read(100).close()
-    at(east, "topics", "alter", "latest", "--partitions", 2, "--config", "retention.ms=123456789")
+    at(east, "topics", "alter", "latest", "--partitions", 2, "--config", "retention.ms=123456789", "--yes")
     write(east, "latest", [b"late"], 1)
     mirror(west, "status", "east", "--wait")
     await_equal_logs(east, west, "posts")

@@ -11,7 +11,7 @@ import pytest
 from playwright.sync_api import expect
 
 from support.monitoring.accessibility import serious_violations
-from support.monitoring.browser import Browser, screenshot, tile, verdict
+from support.monitoring.browser import Browser, overflowing_tables, screenshot, tile, verdict
 from support.monitoring.fake_dashboard import FakeDashboard
 from support.paths import ROOT
 from support.ports import free_port
@@ -774,7 +774,7 @@ def test_every_state_fits_a_wall_and_a_telephone(browser, state):
             screenshot(page, f"{state}-light-narrow")
 
 
-@pytest.mark.parametrize("size", ["wide", "laptop", "narrow", "wall"])
+@pytest.mark.parametrize("size", ["wide", "small", "laptop", "narrow", "wall"])
 @pytest.mark.long
 def test_no_tile_cuts_text_and_values_are_aligned(browser, size):
     for state in STATES:
@@ -833,15 +833,14 @@ def test_changing_values_do_not_move_other_columns(browser):
             assert all(abs(a - b) <= 1 for a, b in zip(old, new, strict=True)), (table, old, new)
 
 
-@pytest.mark.parametrize("size", ["wide", "wall"])
+@pytest.mark.parametrize("size", ["small", "wide", "wall"])
 @pytest.mark.long
 def test_no_table_is_wider_than_its_card(browser, size):
     for state in STATES:
         with FakeDashboard(state, allow_actions=True) as fake, browser.page(fake.address, size=size) as page:
             verdict(live(page), STATES[state])
             expect(page.locator("#brokers-rows button")).to_have_count(6)
-            wide = "[...document.querySelectorAll('.scroll')].filter((one) => one.scrollWidth > one.clientWidth)"
-            assert page.evaluate(f"{wide}.map((one) => one.getAttribute('aria-label'))") == []
+            assert overflowing_tables(page) == []
 
 
 def test_times_in_sentences_are_local(browser):

@@ -36,7 +36,7 @@ def test_a_rebuild_is_refused_after_compaction_and_after_a_cut(start_cluster):
     admin.incremental_alter_configs([topic])[topic].result(30)
     run("topics alter user-actions -c max.compaction.lag.ms=500")
     until(is_compacted, 60, "the log is compacted")
-    run("topics alter user-actions -c cleanup.policy=delete")
+    run("topics alter user-actions -c cleanup.policy=delete --yes")
     assert "compaction has removed records" in run("rebuild timeline", 1)
     advice = run("verify", 11)
     assert "only copy" in advice and "rebuild" not in advice

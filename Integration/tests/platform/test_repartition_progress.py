@@ -251,7 +251,7 @@ def test_expired_copies_are_not_repeated(cluster):
     create_topics(cluster, "g.")
     produce_post(cluster, "g.content-interactions", timestamp=int((time.time() - 7200) * 1000))
     alter = [PROGRAM, "topics", "alter", "g.content-interactions", "-b", cluster.bootstrap]
-    commands.ok(*alter, "--config", "retention.ms=3600000")
+    commands.ok(*alter, "--config", "retention.ms=3600000", "--yes")
     # Keeps the source's segment from expiring.
     produce(cluster.bootstrap, "g.content-interactions", json.dumps({"id": new_id(), "type": "probe"}))
     commands.ok(*command(cluster, "g.", "h."), "--once")

@@ -161,7 +161,7 @@ def test_deletions_reach_the_bucket(cluster, bucket):
     until(lambda: not bucket.holders(b"outlasts-the-cut"), 60, "the deleted topic is gone", every=0.3)
 
     offload(cluster, "expiring", [b"expires"])
-    cli(cluster, "topics", "alter", "expiring", "-c", "retention.ms=100")
+    cli(cluster, "topics", "alter", "expiring", "-c", "retention.ms=100", "--yes")
     until(lambda: not bucket.holders(b"expires"), 60, "the expired record is gone", every=0.3)
     assert offset_at(cluster, "expiring", EARLIEST) == 1
 

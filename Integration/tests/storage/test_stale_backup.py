@@ -103,7 +103,7 @@ def test_a_key_that_was_deleted_without_the_bucket_leaves_the_backup(start_clust
 
     until(is_compacted, 60, "compaction has removed the tombstone", every=0.3)
     setting = "cleanup.policy=delete" if change != "checkpoint" else f"min.compaction.lag.ms={HOUR_MS}"
-    at(cluster, "topics", "alter", "posts", "-c", setting)
+    at(cluster, "topics", "alter", "posts", "-c", setting, "--yes")
     cluster.down()
     if change != "policy":
         # Like a new replica, which has copied the compacted log, but has not compacted it itself.

@@ -30,9 +30,9 @@ enum Commands {
     "Commands for disaster recovery, S3 backup and repair": [
       MirrorCommand.command, BucketCommands.restore, BucketClaim.command, LogDump.command, Losses.command,
     ],
-    "Commands for security": [Users.command, Acls.command, Certificates.command],
+    "Commands for security": [Users.command, Acls.command, Quotas.command, Certificates.command],
     "Commands for fault injection": [TrafficCommand.command, Operate.kill, Operate.pause, Operate.resume, Operate.start],
-    "Commands for your shell": [completion],
+    "Commands for your shell": [Profiles.command, completion],
   ]
 
   static let completion: Command = Command(

@@ -30,14 +30,18 @@ enum KafkaNames {
     "mirror status": ["mirror describe", "mirror lag"],
     "mirror switch": ["failover", "mirror failover", "mirror switchover", "mirror cutover"],
     "nodes": ["brokers", "cluster"],
+    "nodes config": ["configs", "config", "nodes alter"],
     "nodes keep": ["nodes recommission"],
     "nodes list": ["log-dirs", "nodes describe"],
     "nodes remove": ["decommission", "nodes decommission", "nodes drain", "nodes unregister", "nodes delete"],
     "nodes restart": ["restart", "rolling-restart", "upgrade", "nodes rolling-restart", "nodes upgrade"],
     "produce": ["console-producer", "producer"],
+    "profiles": ["context", "contexts"],
+    "quotas": ["client-quotas"],
     "replicate": ["replication-factor", "topics replication-factor"],
     "status": ["cluster", "health"],
     "topics alter": ["configs", "config", "topics config", "topics alter-config"],
+    "topics delete-records": ["delete-records", "topics trim", "topics truncate", "topics purge"],
     "topics describe": ["get-offsets", "topics offsets"],
     "topics save": ["backup", "topics backup", "topics export"],
     "transactions abort": ["transactions forceTerminateTransaction"],
@@ -55,7 +59,7 @@ enum KafkaNames {
     else { return error }
     let settings = match.1 == "topic" ? TopicSettings.table.all : GroupSettings.table.all
     let typed = match.2.lowercased()
-    let byBrokerName = settings.first { setting in setting.inherits.contains { $0.name == typed } }
+    let byBrokerName = settings.first { $0.inherits.contains { [typed, "log.\(typed)"].contains($0.name) } }
     guard let name = byBrokerName?.name ?? Suggestion.closest(to: typed, among: settings.map(\.name)), name != match.2
     else { return error }
     return ClusterError(.refused, "\(error). Did you mean \(name)?")

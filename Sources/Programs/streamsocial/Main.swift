@@ -12,7 +12,7 @@ struct StreamSocial {
     // Only the owner may read the cluster's folders and files.
     umask(0o077)
     let code = await Program.run(
-      CommandConfig.added(to: Commands.root), version: version, SecretArguments.takeOwn(),
+      CommandConfig.added(to: Commands.root, withProfiles: true), version: version, SecretArguments.takeOwn(),
       program: Shell.word(Shell.program),
       explain: { SharedOptions.explain(KafkaNames.suggestingSetting($0), $1) })
     if code == .success, Terminal.hasLostOutput {

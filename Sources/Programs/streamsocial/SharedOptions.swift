@@ -60,7 +60,8 @@ enum SharedOptions {
       }
       if !arguments.has(port) { options.portBase = present.portBase }
     }
-    options.brokerProperties = arguments[brokerProperty].compactMap { BrokerProperty(parsing: $0) }
+    options.brokerProperties = try SettingArguments.values(arguments[brokerProperty], arguments)
+      .compactMap { BrokerProperty(parsing: "\($0.name)=\($0.value)") }
     options.syncs = try chosenSync(arguments) ?? SyncChoice(in: options.dataDirectory).syncs
     return options
   }
@@ -78,10 +79,12 @@ enum SharedOptions {
   static let connection: [OptionSpec] = [bootstrapServers.spec, connectDirectory.spec, timeout.spec]
 
   /// The cluster to use: from the options, or from `STREAMSOCIAL_CLUSTER`, or in `.streamsocial` of this directory. A
-  /// file named by `--command-config` may have the addresses, too.
+  /// profile, or a file named by `--command-config`, may have the addresses, too.
   static func place(_ arguments: Arguments) -> ClusterPlace {
     if arguments.has(bootstrapServers) { return .servers(arguments[bootstrapServers]) }
-    if arguments.has(connectDirectory) { return .directory(arguments[connectDirectory]) }
+    if arguments.has(connectDirectory), !arguments.has(named: "profile") {
+      return .directory(arguments[connectDirectory])
+    }
     return CommandConfig.servers.map { .servers($0) } ?? .usual
   }
 

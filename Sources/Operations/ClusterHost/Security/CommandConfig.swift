@@ -12,16 +12,24 @@ public enum CommandConfig {
   private static let connecting: Set<String> = ["bootstrap-servers", "data-dir"]
 
   /// Adds this option to the command, and to its sub-commands, if they connect to brokers.
-  public static func added(to command: Command) -> Command {
+  ///
+  /// - Parameter withProfiles: adds `--profile` to those that can connect to any cluster.
+  public static func added(to command: Command, withProfiles: Bool = false) -> Command {
     var command = command
-    command.subcommands = command.subcommands.map(added)
+    command.subcommands = command.subcommands.map { added(to: $0, withProfiles: withProfiles) }
     guard let run = command.run, command.options.contains(where: { connecting.contains($0.name) }) else {
       return command
     }
     command.options.append(option.spec)
     let isDemo = command.options.contains { $0.defaultText == ClusterPlace.demoDirectory }
+    let takesProfile = withProfiles && !isDemo && command.options.contains { $0.name == "bootstrap-servers" }
+    if takesProfile { command.options.append(ClusterProfile.option.spec) }
     command.run = { arguments in
-      try choose(arguments, usual: isDemo ? .directory(ClusterPlace.demoDirectory) : .usual)
+      if takesProfile, let profile = try ClusterProfile.chosen(arguments) {
+        try choose(profile, arguments)
+      } else {
+        try choose(arguments, usual: isDemo ? .directory(ClusterPlace.demoDirectory) : .usual)
+      }
       return try await run(arguments)
     }
     return command
@@ -32,16 +40,26 @@ public enum CommandConfig {
     var words: String
     var servers: String?
   }
-  /// The file that the user named. Nil if there is none, or if it is the file in a cluster's directory.
+  /// The file or the profile that the user named. Nil if there is none, or if it is the file in a cluster's directory.
   private static let choice = Mutex<Choice?>(nil)
 
   /// The file that this process's clients use. Nil if there is none.
   package static var file: String? { environmentVariable(variable) }
 
-  /// `bootstrap.servers` in the file that the user named.
+  /// The profile's addresses, or `bootstrap.servers` in the file that the user named.
   public static var servers: String? { choice.withLock { $0?.servers } }
   /// The option for suggested commands, with a leading space. Empty if the file comes from an environment variable.
   public static var words: String { choice.withLock { $0?.words } ?? "" }
+
+  private static func choose(_ profile: ClusterProfile, _ arguments: Arguments) throws {
+    var words = " --profile \(Shell.word(profile.name))"
+    if arguments.has(option) { words += " --command-config \(Shell.word(arguments[option]))" }
+    // Another cluster's credentials must reach neither these brokers nor the processes that this one starts.
+    unsetenv(variable)
+    setenv(ProfileStore.variable, profile.name, 1)
+    if let file = arguments.has(option) ? arguments[option] : profile.commandConfig { try use(file) }
+    choice.withLock { $0 = Choice(words: words, servers: profile.servers) }
+  }
 
   private static func choose(_ arguments: Arguments, usual: ClusterPlace) throws {
     let variable = environmentVariable(variable)

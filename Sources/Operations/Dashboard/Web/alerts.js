@@ -3,6 +3,7 @@
 import { path, post } from "./api.js";
 import { byId, element, icon, keep, notice, setAttribute, setHidden, setPill, setText, setTextWithCode } from "./dom.js";
 import { clockOrDate, cut, plural, span } from "./format.js";
+import { recordAddress } from "./skip.js";
 
 const firingMax = 100;
 const alikeMax = 3;
@@ -32,7 +33,7 @@ function announce(now) {
 }
 
 /** Also called every second, for the durations. */
-export function showAlerts(about, now) {
+export function showAlerts(model, about, now) {
   const { firing, history } = list;
   const counter = byId("nav-alerts");
   // Silenced alerts are listed but not counted.
@@ -53,7 +54,7 @@ export function showAlerts(about, now) {
   const names = [...new Set(folded.map((alert) => alert.name))];
   setHidden(byId("alerts-alike"), folded.length === 0);
   setText(byId("alerts-alike"), names.map((name) => `${cut(name, 80)} also for broker ${folded.filter((alert) => alert.name === name).map((alert) => alert.subject.slice("broker ".length)).sort((a, b) => a - b).join(", ")}.`).join(" "));
-  keep(byId("alerts-firing"), firing.filter((alert) => !folded.includes(alert)).slice(0, firingMax), (alert) => alert.id, makeFiring, (item, alert) => showFiring(item, alert, about, now));
+  keep(byId("alerts-firing"), firing.filter((alert) => !folded.includes(alert)).slice(0, firingMax), (alert) => alert.id, makeFiring, (item, alert) => showFiring(item, alert, model, about, now));
 
   setHidden(byId("alerts-past"), history.length === 0);
   setText(byId("alerts-past-count"), String(history.length));
@@ -80,16 +81,17 @@ function makeFiring(alert) {
   item.action = element("span");
   item.acknowledge = element("button", { type: "button", class: "small", text: "Acknowledge", onclick: () => acknowledge(alert) });
   item.silence = element("button", { type: "button", class: "small", onclick: () => silence(item.alert.name, item.silenced ? 0 : 30) });
+  item.record = element("a", { class: "button small", text: "Show the record" });
   item.buttons = element("div", { class: "alert-buttons" }, item.acknowledge, item.silence);
   item.append(
     element("div", { class: "alert-text" },
       element("div", { class: "alert-head" }, item.pill, item.name, item.subject, item.duration, item.marks),
       item.summary, element("p", { class: "next" }, icon("level"), item.action)),
-    item.buttons);
+    item.record, item.buttons);
   return item;
 }
 
-function showFiring(item, alert, about, now) {
+function showFiring(item, alert, model, about, now) {
   item.alert = alert;
   const look = hasRecovered(alert) ? ["good", "healthy", "recovered"] : severities[severityOf(alert)];
   setAttribute(item, "data-tone", look[0]);
@@ -105,6 +107,11 @@ function showFiring(item, alert, about, now) {
   setText(item.marks, marks.join(", "));
   setText(item.summary, cut(alert.summary, 500));
   setTextWithCode(item.action, cut(alert.action, 500));
+  const isAboutStuck = ["GroupStalled", "GroupStopped"].includes(alert.name) && !hasRecovered(alert);
+  const group = isAboutStuck ? model?.groups.find((one) => `group ${one.name}` === alert.subject) : undefined;
+  const address = group && recordAddress(model, group, group.stuck);
+  setAttribute(item.record, "href", address);
+  setHidden(item.record, address === undefined);
   setHidden(item.buttons, !about.allowActions);
   if (alert.acknowledgedAt !== undefined && document.activeElement === item.acknowledge) item.silence.focus();
   setHidden(item.acknowledge, alert.acknowledgedAt !== undefined);

@@ -1,9 +1,10 @@
 // Consumer groups: their lag, its trend, and when they will have caught up. A click shows the partitions.
 
-import { get, path, post } from "./api.js";
-import { confirm } from "./dialog.js";
-import { byId, element, field, icon, keep, notice, select, setAttribute, setHidden, setPill, setText, svg, tableHead, tableRow } from "./dom.js";
+import { get, path } from "./api.js";
+import { byId, element, icon, keep, setAttribute, setHidden, setPill, setText, svg, tableHead, tableRow } from "./dom.js";
 import { count, cut, isKnown, lagSpan, plural, rate, span, unknown } from "./format.js";
+import { resetOffsets } from "./offsets.js";
+import { recordAddress } from "./skip.js";
 
 const shownMax = 300;
 const partitionsMax = 2000;
@@ -75,8 +76,9 @@ function makeRow(group) {
   row.named.name.append(row.toggle);
   row.pill = element("span");
   row.since = element("span", { class: "since" });
+  row.record = element("a", { class: "since group-trouble", title: "Show this record" });
   row.trouble = element("div", { class: "since group-trouble" });
-  row.named.progress.append(element("div", { class: "state-line" }, row.pill, row.since), row.trouble);
+  row.named.progress.append(element("div", { class: "state-line" }, row.pill, row.since), row.record, row.trouble);
   row.line = svg("path");
   row.arrow = element("span", { class: "trend-arrow" });
   row.change = element("span");
@@ -91,6 +93,9 @@ function showRow(row, group, now) {
   setAttribute(row.toggle, "aria-expanded", group.name === open);
   setPill(row.pill, ...verdicts[progress], progress);
   setText(row.since, `for ${span(now - group.since)}`);
+  const { stuck } = group;
+  setText(row.record, stuck ? `${cut(stuck.topic, 60)}-${stuck.partition} at offset ${stuck.unreadOffset}` : "");
+  setAttribute(row.record, "href", recordAddress(shown[0], group, stuck));
   setText(row.trouble, trouble(group));
   setText(named.state, group.state === undefined ? unknown : cut(group.state, 40) + (group.type && group.type !== "classic" ? ` (${cut(group.type, 20)})` : ""));
   setText(named.members, count(group.members));
@@ -109,13 +114,12 @@ function showRow(row, group, now) {
 }
 
 /**
- * Where the group is stuck, and what it has missed.
- * @param {{stuck?: {topic: string, partition: number, unreadOffset: number}, stuckPartitions?: number, missed?: number}} group
+ * Where else the group is stuck, and what it has missed.
+ * @param {{stuckPartitions?: number, missed?: number}} group
  * @returns {string}
  */
-function trouble({ stuck, stuckPartitions = 0, missed }) {
+function trouble({ stuckPartitions = 0, missed }) {
   const lines = [];
-  if (stuck) lines.push(`${cut(stuck.topic, 60)}-${stuck.partition} at offset ${stuck.unreadOffset}`);
   if (stuckPartitions > 1) lines.push(`and ${plural(stuckPartitions - 1, "more partition")}`);
   if (missed) lines.push(`missed ${plural(missed, "deleted event")}`);
   return lines.join("\n");
@@ -155,7 +159,7 @@ function toggle(name) {
   showGroups(...shown);
 }
 
-const detailColumns = ["Partition", "Verdict", "Committed", "End", "Lag", "Lag in time", "Missed", "Client"];
+const detailColumns = ["Partition", "Verdict", "Committed", "End", "Lag", "Lag in time", "Missed", "Client", "Actions"];
 
 function makeDetail() {
   const row = element("tr", { class: "detail" });
@@ -163,33 +167,13 @@ function makeDetail() {
   detailColumns.forEach((name, index) => head.append(element("th", { scope: "col", class: index > 1 && index < 7 ? "number" : undefined, text: name })));
   detail = { body: element("tbody"), note: element("p", { class: "empty", text: "Loading…" }) };
   const name = open;
-  const reset = element("button", { type: "button", class: "small", text: "Reset offsets…", hidden: !shown[1].allowActions, onclick: () => resetOffsets(name) });
+  const reset = element("button", { type: "button", class: "small", text: "Reset offsets…", hidden: !shown[1].allowActions, onclick: () => resetAndReload(name) });
   row.append(element("td", { colspan: columns.length }, element("table", {}, element("thead", {}, head), detail.body), detail.note, reset));
   return row;
 }
 
-async function resetOffsets(name) {
-  const to = select("To", [["earliest", "the first event"], ["latest", "the end"], ["time", "a time"]]);
-  const time = field("Time", { type: "datetime-local", step: "1" });
-  const topic = field("Topic (empty: all its topics)", { type: "text", maxlength: "249" });
-  const adapt = () => {
-    setHidden(time.label, to.input.value !== "time");
-    time.input.required = to.input.value === "time";
-  };
-  to.input.addEventListener("change", adapt);
-  adapt();
-  const text = `Group “${cut(name, 100)}” will continue from there. Stop its consumers first. Some events will be read again, or skipped.`;
-  if (!(await confirm({ title: "Reset offsets?", text, button: "Reset", danger: true, fields: [to.label, time.label, topic.label] }))) return;
-  const body = { to: to.input.value };
-  if (to.input.value === "time") body.time = new Date(time.input.value).getTime();
-  if (topic.input.value !== "") body.topic = topic.input.value;
-  try {
-    const { partitions } = await post(path("groups", name, "offsets"), body);
-    notice(`The offsets of ${plural(partitions, "partition")} were reset.`);
-    detailAt = -Infinity;
-  } catch (error) {
-    notice(`Not reset: ${error.message}`);
-  }
+async function resetAndReload(name, place) {
+  if (await resetOffsets(name, place)) detailAt = -Infinity;
 }
 
 async function load(name) {
@@ -208,11 +192,18 @@ async function load(name) {
   }
   const all = group.partitions ?? [];
   setText(detail.note, all.length > partitionsMax ? `${plural(all.length - partitionsMax, "more partition")} not shown.` : all.length ? "" : "No committed offsets and no members.");
-  keep(detail.body, all.slice(0, partitionsMax), (entry) => `${entry.partition} ${entry.topic}`, () => {
+  keep(detail.body, all.slice(0, partitionsMax), (entry) => `${entry.partition} ${entry.topic}`, ({ topic, partition }) => {
     const row = element("tr");
     for (let index = 0; index < detailColumns.length; index += 1) row.append(element("td", { class: index > 1 && index < 7 ? "number" : index === 0 ? "name" : undefined }));
     row.pill = element("span");
     row.children[1].append(row.pill);
+    const title = `${cut(topic, 120)}-${partition}`;
+    row.record = element("a", { text: "Next record", "aria-label": `Next record of ${title}` });
+    row.reset = element("button", {
+      type: "button", class: "small", text: "Reset…", "aria-label": `Reset the offset of ${title}`,
+      onclick: () => resetAndReload(name, { topic, partition }),
+    });
+    row.lastChild.append(element("div", { class: "state-line" }, row.reset, row.record));
     return row;
   }, (row, entry) => {
     const cells = row.children;
@@ -225,5 +216,9 @@ async function load(name) {
     setText(cells[5], lagSpan(entry.lagMilliseconds));
     setText(cells[6], count(entry.missed));
     setText(cells[7], cut(entry.client ?? entry.member ?? unknown, 80));
+    const address = recordAddress(shown[0], group, entry);
+    setAttribute(row.record, "href", address);
+    setHidden(row.record, address === undefined);
+    setHidden(row.reset, !shown[1].allowActions);
   });
 }

@@ -39,7 +39,7 @@ const stream = new Stream({
   },
   alerts(list) {
     takeAlerts(list, stream.now());
-    update(() => showAlerts(state.about, stream.now()));
+    update(() => showAlerts(state.model, state.about, stream.now()));
   },
   opened() {
     state.behind = true;
@@ -94,7 +94,7 @@ function showAll() {
     () => showMirrors(model),
     () => showGroups(model, about, now),
     () => showShares(model),
-    () => showAlerts(about, now),
+    () => showAlerts(model, about, now),
     () => showRemedy(model, now),
     () => showTopics(model, about),
     showFoot,

@@ -6,6 +6,7 @@ import { byId, element, field, keep, notice, setAttribute, setHidden, setText, t
 import { bytes, count, cut, isKnown, plural, rate, unknown } from "./format.js";
 import { makeMessages, makeProduce } from "./messages.js";
 import { reveal } from "./sections.js";
+import { makeSkip } from "./skip.js";
 
 const shownMax = 500;
 const partitionsMax = 2000;
@@ -17,7 +18,7 @@ const columns = [
   { name: "minISR", label: "Min ISR", class: "number", title: "min.insync.replicas" },
   { name: "health", label: "State", class: "nowrap", width: 19 },
   { name: "events", label: "Events", class: "number", width: 13, title: "Offsets between the start and the end of the log" },
-  { name: "size", label: "Size", class: "number", width: 9, title: "Disk space of all its replicas" },
+  { name: "size", label: "Size, all replicas", class: "number", width: 9, title: "Disk space on all brokers together; the command line shows one replica" },
   { name: "rate", label: "Events/s", class: "number", width: 7 },
 ];
 
@@ -62,8 +63,10 @@ function follow() {
   } catch {
     name = undefined;
   }
-  if (name === open) return;
-  if (name === undefined) return toggle(open);
+  // A link to a record opens its topic anew.
+  if (name === open && !hash.includes("?")) return;
+  if (open !== undefined && (name === undefined || name === open)) toggle(open);
+  if (name === undefined) return;
   wanted = name;
   if (topics.length) showTopics({ topics, verdict: { word: isLost ? "unknown" : "" } }, about);
 }
@@ -135,7 +138,7 @@ function toggle(name) {
   box.append(...panel.parts);
   load(name, panel);
   reveal(box);
-  box.scrollIntoView({ block: "nearest" });
+  box.scrollIntoView({ block: panel.isLinked ? "start" : "nearest" });
 }
 
 /** Closes the topic and returns the focus to its row. */
@@ -148,7 +151,8 @@ function makePanel(name) {
   const tabs = {};
   const list = element("div", { class: "segments", role: "tablist", "aria-label": `Topic ${cut(name, 100)}` });
   const [address, place] = window.location.hash.split("?");
-  const messages = makeMessages(name, new URLSearchParams(address === addressBegin + encodeURIComponent(name) ? place : ""));
+  const query = new URLSearchParams(address === addressBegin + encodeURIComponent(name) ? place : "");
+  const messages = makeMessages(name, query);
   const produce = makeProduce(name);
   const contents = { messages: ["Messages", messages.node], partitions: ["Partitions", element("div")], settings: ["Settings", element("div")], produce: ["Produce", produce.node] };
   for (const [key, [label, content]] of Object.entries(contents)) {
@@ -172,7 +176,8 @@ function makePanel(name) {
   messages.read();
   const head = element("div", { class: "topic-head" }, element("h3", { text: cut(name, 249) }),
     element("button", { type: "button", class: "small quiet", "aria-label": `Close topic ${cut(name, 100)}`, text: "Close", onclick: () => close(name) }), list);
-  return { tabs, messages, produce, parts: [head, ...Object.values(tabs).map((tab) => tab.body)] };
+  const skip = makeSkip(name, query, () => about.allowActions);
+  return { tabs, messages, produce, isLinked: query.has("offset"), parts: [head, ...skip, ...Object.values(tabs).map((tab) => tab.body)] };
 }
 
 function select(tabs, key) {
@@ -200,7 +205,7 @@ async function load(name, into) {
 /** Changes one setting, or adds partitions. Shown only with --allow-actions. */
 function changeForm(name, topic) {
   const setting = field("Setting", { type: "text", maxlength: "200", placeholder: "retention.ms" });
-  const value = field("Value (empty: the default)", { type: "text", maxlength: "1000" });
+  const value = field("Value (empty: the default)", { type: "text", maxlength: "1000", placeholder: "3d" });
   const partitions = field("Partitions", { type: "number", min: String(topic.partitions.length), value: String(topic.partitions.length) });
   const form = element("form", { class: "message-form" }, setting.label, value.label, partitions.label, element("button", { class: "primary", text: "Change" }));
   form.addEventListener("submit", async (event) => {
@@ -213,11 +218,15 @@ function changeForm(name, topic) {
     }
     if (Number(partitions.input.value) > topic.partitions.length) {
       body.partitions = Number(partitions.input.value);
-      words.push(`it gets ${body.partitions} partitions, which cannot be undone, and keys may move to other partitions`);
+      words.push(`it gets ${body.partitions} partitions, which cannot be undone`);
     }
     if (words.length === 0) return notice("Enter a setting, or a larger number of partitions.");
-    if (!(await confirm({ title: `Change topic ${cut(name, 100)}?`, text: `${words.join("; ")}.`, button: "Change" }))) return;
-    await change(path("topics", name), body, "changed");
+    const preview = await post(path("topics", name, "preview"), body).catch((error) => notice(`Not changed: ${error.message}`));
+    if (!preview) return;
+    const danger = preview.warnings.length > 0;
+    const text = [`${words.join("; ")}.`, ...preview.warnings.map((warning) => `Warning: ${cut(warning, 600)}.`)].join("\n\n");
+    if (!(await confirm({ title: `Change topic ${cut(name, 100)}?`, text, button: "Change", danger }))) return;
+    await change(path("topics", name), { ...body, confirmed: danger }, "changed");
     if (panel) load(name, panel);
   });
   return form;

@@ -28,16 +28,16 @@ struct TopicRestore {
       Example("streamsocial topics restore old-posts posts.jsonl -c retention.ms=-1", "with unlimited retention"),
     ]
   ) { arguments in
-    try await TopicRestore(arguments: arguments).run()
+    let chosen = try SettingArguments.values(arguments[Topics.config], arguments).map { ($0.name, $0.value) }
+    try await TopicRestore(arguments: arguments, chosen: Dictionary(chosen) { $1 }).run()
     return .success
   }
 
   let arguments: Arguments
+  /// The settings of `--config`.
+  let chosen: [String: String]
   private var name: String { arguments.positionals[0] }
   private var path: String { arguments.positionals[1] }
-  private var chosen: [String: String] {
-    Dictionary(arguments[Topics.config].compactMap(Topics.pair).map { ($0.name, $0.value) }) { $1 }
-  }
 
   /// What the records of a file need.
   private struct Survey {

@@ -5,14 +5,13 @@ import KafkaClient
 
 /// `streamsocial groups config`: shows, sets and removes a group's settings.
 enum GroupConfig {
-  static let pairs = Positional("KEY=VALUE", help: "The settings to set", optional: true, repeats: true)
   static let all = Option.flag("all", help: "Show all settings, with the source of each value")
 
   static let command: Command = Command(
     "config", summary: "Show or change a group's settings",
     discussion: "A group can get its settings before it exists.",
-    positionals: [ConsumerGroups.group, pairs],
-    options: [Topics.unset.spec, all.spec] + SharedOptions.connection + [SharedOptions.output.spec],
+    positionals: [ConsumerGroups.group, SettingArguments.pairs],
+    options: [SettingArguments.unset.spec, all.spec] + SharedOptions.connection + [SharedOptions.output.spec],
     examples: [
       Example("streamsocial groups config workers", "the group's own settings"),
       Example("streamsocial groups config workers share.delivery.count.limit=3", "three attempts for each record"),
@@ -20,7 +19,7 @@ enum GroupConfig {
     ]
   ) { arguments in
     let name = arguments.positionals[0]
-    let changes = try changes(arguments)
+    let changes = try SettingArguments.changes(arguments.positionals.dropFirst(), arguments)
     let admin = try await SharedOptions.connect(arguments)
     let timeout = SharedOptions.patience(arguments)
     let showing = "groups config \(Shell.word(name))"
@@ -35,17 +34,6 @@ enum GroupConfig {
     let text = "altered \(name). Next: \(SharedOptions.place(arguments).command(showing))"
     Terminal.print(arguments[SharedOptions.output] == "json" ? json.text() : text)
     return .success
-  }
-
-  private static func changes(_ arguments: Arguments) throws -> [(name: String, value: String?)] {
-    let set = try arguments.positionals.dropFirst().map { text -> (name: String, value: String?) in
-      guard let pair = Topics.pair(text), !pair.name.isEmpty else {
-        throw UsageError(
-          "a setting must have the form KEY=VALUE; got “\(text)”. To remove one, use --unset", path: arguments.path)
-      }
-      return (pair.name, pair.value)
-    }
-    return set + arguments[Topics.unset].map { ($0, nil) }
   }
 
   private static func show(_ settings: [GroupSetting], of name: String, _ arguments: Arguments) {

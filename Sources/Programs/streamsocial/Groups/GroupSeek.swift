@@ -1,3 +1,4 @@
+import Administration
 import ClusterHost
 import CommandLineTool
 import JSON
@@ -24,45 +25,34 @@ enum GroupSeek {
       Example("streamsocial groups seek readers --to end --dry-run", "shows what would be skipped"),
     ]
   ) { arguments in
-    let name = arguments.positionals[0]
-    let request = try SeekRequest(arguments)
-    var retries = try await AdminRetries(arguments)
-    let group = try await retries.run { try await described(name, request, $0, arguments) }
-    if !arguments[dryRun] { try requireNoMembers(group) }
-    if arguments[share], let group, !group.isShareGroup {
-      throw ClusterError(.notPossible, "group \(name) exists, and is not a share group; choose another name, or omit --share")
+    do { try await run(SeekRequest.seek(arguments), arguments) } catch let error as SeekError {
+      throw ClusterError(.notPossible, "\(error)\(advice(for: error, arguments))")
     }
-    let before = Dictionary(
-      (group?.positions ?? []).map { (TopicPartition($0.topic, PartitionID($0.partition)), $0.committed) },
-      uniquingKeysWith: { first, _ in first })
-    let named = try await retries.run { try await request.partitions($0, arguments) }
-    let places = named ?? (before.keys + (group?.partitionsWithoutStart ?? [])).sorted()
-    guard !places.isEmpty else {
-      throw ClusterError(.notPossible, "group \(name) has no offsets; name the topics with --topics")
-    }
-    let changes = try await retries.run { try await request.offsets(of: places, before: before, $0) }
-    if !arguments[dryRun] {
-      try await store(changes, isShareGroup: group?.isShareGroup ?? arguments[share], &retries, arguments)
-    }
-    show(changes, before, arguments)
-    try requireNoMembers(group)
     return .success
   }
 
-  private static func store(
-    _ changes: [(partition: TopicPartition, offset: Int64)], isShareGroup: Bool, _ retries: inout AdminRetries,
-    _ arguments: Arguments
-  ) async throws {
-    let name = arguments.positionals[0]
+  private static func run(_ seek: Seek, _ arguments: Arguments) async throws {
     let timeout = SharedOptions.patience(arguments)
+    var retries = try await AdminRetries(arguments)
+    let group = try await retries.run { try await seek.describeGroup($0, timeout: timeout) }
+    if arguments[share], let group, !group.isShareGroup {
+      throw ClusterError(.notPossible, "group \(seek.group) exists, and is not a share group; choose another name, or omit --share")
+    }
+    var plan: SeekPlan
     do {
-      try await retries.run { admin in
-        if isShareGroup {
-          try await admin.setStarts(ofShareGroup: name, changes, timeout: timeout)
-        } else {
-          try await admin.commitOffsets(of: name, changes, timeout: timeout)
-        }
-      }
+      plan = try await retries.run { try await seek.plan(for: group, $0, timeout: timeout) }
+    } catch BrokerError.refused(code: .unknownTopicOrPartition, let topic) {
+      throw await SharedOptions.explained(.refused(code: .unknownTopicOrPartition, message: topic), topic: topic, arguments)
+    }
+    if group == nil { plan.isShareGroup = arguments[share] }
+    if !arguments[dryRun] { try await store(plan, &retries, arguments) }
+    show(plan.changes, arguments)
+    try plan.requireNoMembers()
+  }
+
+  private static func store(_ plan: SeekPlan, _ retries: inout AdminRetries, _ arguments: Arguments) async throws {
+    do {
+      try await retries.run { try await plan.store($0, timeout: SharedOptions.patience(arguments)) }
     } catch let error as BrokerError where error.maySoonPass {
       let advice = arguments.has(SeekRequest.shiftBy) ? "Check them with groups describe" : "Repeat the command"
       Terminal.printError("warning: some offsets may have changed. \(advice) before you start the group")
@@ -70,41 +60,26 @@ enum GroupSeek {
     }
   }
 
-  /// The group's description. Nil if it does not exist yet.
-  private static func described(_ name: String, _ request: SeekRequest, _ admin: Admin, _ arguments: Arguments)
-    async throws -> GroupDescription?
-  {
-    do throws(BrokerError) {
-      return try await admin.group(name, timeout: SharedOptions.patience(arguments))
-    } catch {
-      guard case .refused(code: .groupIdNotFound, _) = error else { throw error }
-      guard request.isSelfContained else {
-        throw ClusterError(
-          .notPossible, "there is no group “\(name)”. To list all groups: \(SharedOptions.place(arguments).command("groups list")). For a new group give --to and --topics, and for a new share group also --share")
-      }
-      return nil
+  private static func advice(for error: SeekError, _ arguments: Arguments) -> String {
+    switch error {
+    case .noGroup:
+      ". To list all groups: \(SharedOptions.place(arguments).command("groups list")). For a new group give --to and "
+        + "--topics, and for a new share group also --share"
+    case .noOffsets: "; name the topics with --topics"
+    case .nothingToShift: "; name other partitions with --topics, or use --to"
+    case .hasMembers: "; stop them first"
+    case .hasMoved: ""
     }
   }
 
-  private static func requireNoMembers(_ group: GroupDescription?) throws(ClusterError) {
-    guard let group, !group.members.isEmpty else { return }
-    let who = group.members.map { $0.instanceID ?? $0.clientID }.joined(separator: ", ")
-    throw ClusterError(
-      .notPossible,
-      "group \(group.id) has members (\(who)), whose commits would overwrite the new offsets; stop them first")
-  }
-
-  private static func show(
-    _ changes: [(partition: TopicPartition, offset: Int64)], _ before: [TopicPartition: Int64], _ arguments: Arguments
-  ) {
+  private static func show(_ changes: [SeekPlan.Change], _ arguments: Arguments) {
     if arguments[SharedOptions.output] == "json" {
       Terminal.print(
         JSON.array(
           changes.map { change in
             [
               "topic": .string(change.partition.topic), "partition": .integer(Int(change.partition.partition.rawValue)),
-              "before": before[change.partition].json,
-              "after": .integer(Int(change.offset)),
+              "before": change.before.json, "after": change.after.json,
             ]
           }
         ).text())
@@ -113,11 +88,10 @@ enum GroupSeek {
     var table = Table(["TOPIC", ">PARTITION", ">BEFORE", ">AFTER"])
     for change in changes {
       table.add([
-        change.partition.topic, "\(change.partition.partition)", before[change.partition].map { "\($0)" } ?? "-",
-        "\(change.offset)",
+        change.partition.topic, "\(change.partition.partition)", change.before.map { "\($0)" } ?? "-", "\(change.after)",
       ])
     }
     Terminal.print(table.rendered())
-    if arguments[dryRun] { Terminal.print("Nothing was changed (--dry-run).") }
+    if arguments[dryRun] { Terminal.print(Confirmation.unchanged) }
   }
 }

@@ -9,12 +9,12 @@ import Wire
 /// `streamsocial nodes …`: the brokers and controllers of a cluster.
 enum Nodes {
   static let command: Command = Command(
-    "nodes", summary: "List, add, decommission and restart brokers and controllers",
+    "nodes", summary: "List, configure, add, decommission and restart brokers and controllers",
     examples: [
       Example("streamsocial nodes list", "roles, racks and loads"),
       Example("streamsocial nodes remove 2", "decommissions node 2"),
     ],
-    subcommands: [list, add, remove, keep, admit, NodeRestart.command, AcceptLoss.command])
+    subcommands: [list, NodeConfig.command, add, remove, keep, admit, NodeRestart.command, AcceptLoss.command])
 
   static let ids = Positional("ID", help: "The nodes", repeats: true)
 

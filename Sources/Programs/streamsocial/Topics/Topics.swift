@@ -1,10 +1,11 @@
+import Administration
 import ClusterHost
 import CommandLineTool
 import JSON
 import KafkaClient
 import Primitives
 
-/// `streamsocial topics …`: create, list, describe, alter, add-partitions, delete, save, restore.
+/// `streamsocial topics …`: create, list, describe, alter, add-partitions, delete, delete-records, save, restore.
 enum Topics {
   static let command: Command = Command(
     "topics", aliases: ["topic"], summary: "Create, list, describe, alter, delete, save and restore topics",
@@ -13,7 +14,10 @@ enum Topics {
       Example("streamsocial topics create posts --partitions 3", "creates a topic"),
       Example("streamsocial topics describe posts", "its leaders and in-sync replicas"),
     ],
-    subcommands: [create, list, describe, alter, addPartitions, delete, TopicSave.command, TopicRestore.command])
+    subcommands: [
+      create, list, describe, alter, addPartitions, delete, RecordDeletion.command, TopicSave.command,
+      TopicRestore.command,
+    ])
 
   static let partitions = Option.integer(
     "partitions", short: "p", in: 1...1_000_000, default: 1, showsDefault: false,
@@ -25,8 +29,9 @@ enum Topics {
   static let replicationFactor = Option.integer(
     "replication-factor", short: "r", in: 1...100, default: 1, showsDefault: false,
     help: "Replicas of each partition (default: the broker's default.replication.factor)")
-  static let config = Option.repeated("config", short: "c", "K=V", kind: .keyValue, help: "A setting for the topic")
-  static let unset = Option.repeated("unset", "K", help: "Return this setting to its default")
+  static let config = Option.repeated(
+    "config", short: "c", "K=V", kind: .keyValue,
+    help: "A setting for the topic; times and sizes can have units, as in 3d or 10GB")
   static let allSettings = Option.flag(
     "configs", short: "c", help: "Show all settings, with the source of each value")
   static let ifNotExists = Option.flag("if-not-exists", help: "Do not fail if the topic already exists")
@@ -47,9 +52,9 @@ enum Topics {
       Example("streamsocial topics create audit -c cleanup.policy=compact -c min.insync.replicas=2", "with settings"),
     ]
   ) { arguments in
+    let chosen = try SettingArguments.values(arguments[config], arguments)
     let admin = try await SharedOptions.connect(arguments)
     let platforms = try await PlatformTopicGuard(admin, arguments, creating: arguments.positionals)
-    let chosen = arguments[config].compactMap(pair)
     let all = try arguments.positionals.map { ($0, try platforms.settings(ofNew: $0, chosen: chosen)) }
     for (name, settings) in all {
       do {
@@ -130,54 +135,93 @@ enum Topics {
   }
 
   static let alter: Command = Command(
-    "alter", summary: "Change a topic's settings or add partitions", positionals: [name],
-    options: [total.spec, config.spec, unset.spec, force.spec] + SharedOptions.connection,
+    "alter", summary: "Change a topic's settings or add partitions",
+    discussion: "It asks for confirmation if the change deletes records at once, or adds partitions to a topic with keys.",
+    positionals: [name],
+    options: [total.spec, config.spec, SettingArguments.unset.spec] + Confirmation.options + [force.spec]
+      + SharedOptions.connection,
     examples: [
-      Example("streamsocial topics alter posts --config retention.ms=86400000", "keeps records for a day"),
+      Example("streamsocial topics alter posts --config retention.ms=3d", "keeps records for three days"),
       Example("streamsocial topics alter posts --partitions 6", "six partitions; the number can only grow"),
       Example("streamsocial topics alter posts --unset retention.ms", "back to the default"),
     ]
   ) { arguments in
-    let settings =
-      arguments[config].compactMap(pair).map { (name: $0.name, value: Optional($0.value)) }
-      + arguments[unset].map { (name: $0, value: nil) }
+    let settings = try SettingArguments.changes(arguments[config], arguments)
     guard !settings.isEmpty || arguments.has(total) else {
       throw UsageError("nothing to change: use --config, --unset or --partitions", path: arguments.path)
     }
-    let admin = try await SharedOptions.connect(arguments)
     let topic = arguments.positionals[0]
+    let count = arguments.has(total) ? arguments[total] : nil
     let patience = SharedOptions.patience(arguments)
-    let platforms = try await PlatformTopicGuard(admin, arguments)
-    try platforms.checkChanges(of: topic, settings)
-    if arguments.has(total) { try platforms.checkGrowth(of: topic) }
+    try await confirmAltering(topic, settings, partitions: count, arguments)
+    if arguments[Confirmation.dryRun] {
+      Terminal.print(Confirmation.unchanged)
+      return .success
+    }
+    // A new connection, because the time for the answer must not count towards --timeout.
+    let admin = try await SharedOptions.connect(arguments)
     try await changing(topic, "altered", admin, arguments) { () throws(BrokerError) in
       if !settings.isEmpty { try await admin.alterTopic(topic, settings: settings, timeout: patience) }
-      if arguments.has(total) {
-        try await admin.growTopic(topic, to: Int32(clamping: arguments[total]), timeout: patience)
-      }
+      if let count { try await admin.growTopic(topic, to: Int32(clamping: count), timeout: patience) }
     }
     Terminal.print("altered \(topic). Next: \(SharedOptions.place(arguments).command("topics describe \(Shell.word(topic))"))")
     return .success
   }
 
+  private static func confirmAltering(
+    _ topic: String, _ settings: [SettingChange], partitions: Int?, _ arguments: Arguments
+  ) async throws {
+    let admin = try await SharedOptions.connect(arguments)
+    let platforms = try await PlatformTopicGuard(admin, arguments)
+    try platforms.checkChanges(of: topic, settings)
+    if partitions != nil { try platforms.checkGrowth(of: topic) }
+    if arguments[Confirmation.dryRun] {
+      let present = try await described(arguments, admin).first?.partitions.count ?? 0
+      if let partitions, partitions <= present {
+        throw ClusterError(.notPossible, "\(topic) has \(present) partitions, and their number can only grow")
+      }
+      if !settings.isEmpty {
+        try await admin.validate(settings, ofTopic: topic, timeout: SharedOptions.patience(arguments))
+      }
+    }
+    let consequences = Consequences(admin, timeout: TopicText.patience(arguments))
+    try await Confirmation.require(await consequences.ofAltering(topic: topic, settings, partitions: partitions), arguments)
+  }
+
   static let addPartitions: Command = Command(
-    "add-partitions", summary: "Add partitions to topics; keys then move to other partitions", positionals: [names],
-    options: [added.spec, force.spec] + SharedOptions.connection,
+    "add-partitions", summary: "Add partitions to topics; keys then move to other partitions",
+    discussion: "It asks for confirmation if a topic has records with keys.", positionals: [names],
+    options: [added.spec] + Confirmation.options + [force.spec] + SharedOptions.connection,
     examples: [Example("streamsocial topics add-partitions posts --num 3", "adds three partitions")]
   ) { arguments in
+    let totals = try await confirmedTotals(arguments)
+    if arguments[Confirmation.dryRun] {
+      Terminal.print(Confirmation.unchanged)
+      return .success
+    }
     let admin = try await SharedOptions.connect(arguments)
     let patience = SharedOptions.patience(arguments)
-    let topics = try await described(arguments, admin)
-    let platforms = try await PlatformTopicGuard(admin, arguments)
-    for topic in topics { try platforms.checkGrowth(of: topic.name) }
-    for topic in topics {
-      let count = Int32(clamping: topic.partitions.count + arguments[added])
-      try await changing(topic.name, "given more partitions", admin, arguments) { () throws(BrokerError) in
-        try await admin.growTopic(topic.name, to: count, timeout: patience)
+    for (topic, count) in totals {
+      try await changing(topic, "given more partitions", admin, arguments) { () throws(BrokerError) in
+        try await admin.growTopic(topic, to: Int32(clamping: count), timeout: patience)
       }
-      Terminal.print("\(topic.name) has \(count) partitions now")
+      Terminal.print("\(topic) has \(count) partitions now")
     }
     return .success
+  }
+
+  private static func confirmedTotals(_ arguments: Arguments) async throws -> [(topic: String, count: Int)] {
+    let admin = try await SharedOptions.connect(arguments)
+    let totals = try await described(arguments, admin).map { ($0.name, $0.partitions.count + arguments[added]) }
+    let platforms = try await PlatformTopicGuard(admin, arguments)
+    let consequences = Consequences(admin, timeout: TopicText.patience(arguments))
+    var warnings: [String] = []
+    for (topic, count) in totals {
+      try platforms.checkGrowth(of: topic)
+      warnings += await consequences.ofAltering(topic: topic, [], partitions: count)
+    }
+    try await Confirmation.require(warnings, arguments)
+    return totals.map { (topic: $0.0, count: $0.1) }
   }
 
   static let delete: Command = Command(
@@ -188,14 +232,7 @@ enum Topics {
     let admin = try await SharedOptions.connect(arguments)
     let patience = SharedOptions.patience(arguments)
     let topics = try await described(arguments, admin)
-    if let own = topics.first(where: \.isInternal), !arguments[force] {
-      let loss = own.name == Admin.shareStatesTopic ? "share groups forget what they have finished" : "groups lose their offsets"
-      throw ClusterError(
-        .notPossible,
-        "\(own.name) is an internal topic: without it, all \(loss). To delete it anyway, add --force")
-    }
-    let platforms = try await PlatformTopicGuard(admin, arguments)
-    for topic in topics { try platforms.checkDeletion(of: topic.name) }
+    try await checkDeletion(of: topics, admin, arguments)
     for topic in topics {
       try await changing(topic.name, "deleted", admin, arguments) { () throws(BrokerError) in
         try await admin.deleteTopic(topic.name, timeout: patience)
@@ -205,8 +242,20 @@ enum Topics {
     return .success
   }
 
+  /// The records of internal topics and of the platform's log are deleted only with `--force`.
+  static func checkDeletion(of topics: [TopicDescription], _ admin: Admin, _ arguments: Arguments) async throws {
+    if let own = topics.first(where: \.isInternal), !arguments[force] {
+      let loss = own.name == Admin.shareStatesTopic ? "share groups forget what they have finished" : "groups lose their offsets"
+      throw ClusterError(
+        .notPossible,
+        "\(own.name) is an internal topic: without its records, all \(loss). To do it anyway, add --force")
+    }
+    let platforms = try await PlatformTopicGuard(admin, arguments)
+    for topic in topics { try platforms.checkDeletion(of: topic.name) }
+  }
+
   /// Finds all named topics before the first one is changed. So a typo in one name changes nothing.
-  private static func described(_ arguments: Arguments, _ admin: Admin) async throws -> [TopicDescription] {
+  static func described(_ arguments: Arguments, _ admin: Admin) async throws -> [TopicDescription] {
     var found: [TopicDescription] = []
     for name in arguments.positionals {
       do {
@@ -230,10 +279,5 @@ enum Topics {
     } catch let error as BrokerError {
       throw await SharedOptions.explained(error, topic: name, arguments)
     }
-  }
-
-  static func pair(_ text: String) -> (name: String, value: String)? {
-    guard let equals = text.firstIndex(of: "=") else { return nil }
-    return (String(text[..<equals]), String(text[text.index(after: equals)...]))
   }
 }
