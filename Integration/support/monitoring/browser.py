@@ -14,7 +14,8 @@ CANDIDATES = (
     "chromium-headless-shell", "chromium", "chromium-browser", "google-chrome",
     "/Applications/Chromium.app/Contents/MacOS/Chromium",
 )
-SIZES = {"wide": (1440, 900), "small": (1366, 768), "laptop": (1200, 800), "narrow": (360, 740), "wall": (2560, 1440)}
+# "small" is 1,366 pixels less a scroll bar.
+SIZES = {"wide": (1440, 900), "small": (1351, 768), "laptop": (1200, 800), "narrow": (360, 740), "wall": (2560, 1440)}
 # Only a failing test waits this long. With less, a busy machine would fail a sound page.
 PATIENCE_SECONDS = 30
 

@@ -84,10 +84,10 @@ def test_the_platforms_log_and_internal_topics_keep_their_records_without_force(
 
 def test_a_terminal_is_asked(cluster, cli, topic):
     write_hours(cli, topic)
+    words = [cluster.program, "topics", "delete-records", topic, "-p", "0", "--before", "5", "-b", cluster.bootstrap]
     for answer, code, start in ((b"\n", 1, 0), (b"y\n", 0, 5)):
         ours, theirs = pty.openpty()
         os.write(ours, answer)
-        words = [cluster.program, "topics", "delete-records", topic, "-p", "0", "--before", "5", "-b", cluster.bootstrap]
         ended = subprocess.run(words, stdin=theirs, stderr=theirs, stdout=subprocess.DEVNULL, timeout=60, check=False)
         shown = b""
         while b"[y/N]" not in shown:

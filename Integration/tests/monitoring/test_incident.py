@@ -65,8 +65,8 @@ class Billing:
     """Commits each order, and stays at one that it cannot read."""
 
     def __init__(self, cluster, group, topic):
-        settings = {"group.id": group, "client.id": "biller", "auto.offset.reset": "earliest", "enable.auto.commit": False}
-        self.consumer = group_consumer({"bootstrap.servers": cluster.bootstrap, **settings})
+        settings = {"group.id": group, "auto.offset.reset": "earliest", "enable.auto.commit": False}
+        self.consumer = group_consumer({"bootstrap.servers": cluster.bootstrap, "client.id": "biller", **settings})
         self.consumer.subscribe([topic])
         self.billed = []
         self.ending = threading.Event()

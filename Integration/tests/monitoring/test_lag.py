@@ -74,8 +74,8 @@ def test_deleted_records_are_missed_and_no_lag(cluster, topic, scratch):
 def test_a_member_that_has_never_committed_is_behind_from_the_logs_start(cluster, topic, protocol):
     write_hours(cluster, topic)
     cluster.command("topics", "delete-records", topic, "-p", 0, "--before", 4, "--yes", "-b", cluster.bootstrap)
-    settings = {"group.id": topic, "group.protocol": protocol, "auto.offset.reset": "earliest", "enable.auto.commit": False}
-    member = group_consumer({"bootstrap.servers": cluster.bootstrap, **settings})
+    settings = {"group.protocol": protocol, "auto.offset.reset": "earliest", "enable.auto.commit": False}
+    member = group_consumer({"bootstrap.servers": cluster.bootstrap, "group.id": topic, **settings})
     try:
         member.subscribe([topic])
         until(lambda: member.poll(0.1) is not None, 60, "the member reads")
