@@ -20,7 +20,7 @@ const columns = [
   { name: "consumed", label: "Reads/s", class: "number", width: 7 },
   { name: "clear", label: "Catch-up time", class: "number", width: 13 },
   { name: "members", label: "Members", class: "number" },
-  { name: "state", label: "State", width: 22, title: "Groups with the consumer protocol of KIP-848 say so; the others are classic" },
+  { name: "state", label: "State", width: 17, title: "Groups with the consumer protocol of KIP-848 say so; the others are classic" },
 ];
 
 const verdicts = {
