@@ -6,7 +6,7 @@ import TopicRules
 
 /// Creates and changes topics. Only with `--allow-actions`.
 extension DashboardServer {
-  static let patience = Duration.seconds(10)
+  static let adminTimeout = Duration.seconds(10)
 
   func addAdministrationRoutes(_ server: HTTPServer) {
     let servers = servers
@@ -21,7 +21,7 @@ extension DashboardServer {
           try Self.refuseHarm(to: platform, chosen.map { ($0.name, $0.value) }, grows: false)
           try await admin.createTopic(
             topic.name, partitions: topic.partitions ?? -1, replicationFactor: topic.replicationFactor ?? -1,
-            settings: platform?.settings(adding: chosen) ?? chosen, timeout: Self.patience)
+            settings: platform?.settings(adding: chosen) ?? chosen, timeout: Self.adminTimeout)
         }
         return HTTPResponse(status: 201)
       }
@@ -48,9 +48,9 @@ extension DashboardServer {
           guard warnings.isEmpty || change.confirmed == true else {
             throw APIError(409, "unconfirmed", warnings.joined(separator: "; "), next: "to confirm, send “confirmed”: true")
           }
-          if !settings.isEmpty { try await admin.alterTopic(name, settings: settings, timeout: Self.patience) }
+          if !settings.isEmpty { try await admin.alterTopic(name, settings: settings, timeout: Self.adminTimeout) }
           if let partitions = change.partitions {
-            try await admin.growTopic(name, to: partitions, timeout: Self.patience)
+            try await admin.growTopic(name, to: partitions, timeout: Self.adminTimeout)
           }
         }
         return .done
@@ -93,11 +93,11 @@ extension DashboardServer {
     ofAltering name: String, _ settings: [SettingChange], _ partitions: Int32?, _ admin: Admin
   ) async throws -> [String] {
     try refuseHarm(to: try await platformTopic(name, admin), settings, grows: partitions != nil)
-    return await Consequences(admin, timeout: patience).ofAltering(topic: name, settings, partitions: partitions.map { Int($0) })
+    return await Consequences(admin, timeout: adminTimeout).ofAltering(topic: name, settings, partitions: partitions.map { Int($0) })
   }
 
   private static func platformTopic(_ name: String, _ admin: Admin) async throws -> PlatformTopic? {
-    PlatformTopic(name, among: try await admin.topics(timeout: patience).map(\.name))
+    PlatformTopic(name, among: try await admin.topics(timeout: adminTimeout).map(\.name))
   }
 
   private static func refuseHarm(to topic: PlatformTopic?, _ changes: [PlatformTopic.Change], grows: Bool) throws {

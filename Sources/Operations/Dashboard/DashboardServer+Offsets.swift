@@ -5,14 +5,14 @@ import KafkaClient
 /// Previews and resets a group's offsets. Only with `--allow-actions`.
 extension DashboardServer {
   func addOffsetRoutes(_ server: HTTPServer) {
-    route(server, "/api/v1/groups/{name}/offsets/preview") { plan, _ in .encoding(OffsetPreview(plan)) }
-    route(server, "/api/v1/groups/{name}/offsets") { plan, admin in
-      try await plan.store(admin, timeout: Self.patience)
+    addSeekRoute(server, "/api/v1/groups/{name}/offsets/preview") { plan, _ in .encoding(OffsetPreview(plan)) }
+    addSeekRoute(server, "/api/v1/groups/{name}/offsets") { plan, admin in
+      try await plan.store(admin, timeout: Self.adminTimeout)
       return .encoding(["partitions": plan.changes.count])
     }
   }
 
-  private func route(
+  private func addSeekRoute(
     _ server: HTTPServer, _ path: String, _ answer: @escaping @Sendable (SeekPlan, Admin) async throws -> HTTPResponse
   ) {
     let servers = servers
@@ -23,8 +23,8 @@ extension DashboardServer {
         do {
           return try await Self.refusals {
             let admin = try await Self.admin(servers())
-            let group = try await seek.describeGroup(admin, timeout: Self.patience)
-            return try await answer(seek.plan(for: group, admin, timeout: Self.patience), admin)
+            let group = try await seek.describeGroup(admin, timeout: Self.adminTimeout)
+            return try await answer(seek.plan(for: group, admin, timeout: Self.adminTimeout), admin)
           }
         } catch let error as SeekError {
           throw APIError(error)
