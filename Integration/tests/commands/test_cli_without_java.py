@@ -226,6 +226,10 @@ def test_a_profile_names_a_cluster_and_its_client_properties(cluster, topic, tmp
     assert topic in call("topics", "list")
     assert "there is no cluster in" in call("topics", "list", "--data-dir", missing)
     assert "there is no cluster in" in call("topics", "list", STREAMSOCIAL_CLUSTER=str(missing))
+    # A suggestion for the usual cluster must name it, or it would reach the profile's.
+    named = ("topics", "describe", "unheard-of", "--data-dir", cluster.directory)
+    suggestion = call(*named, STREAMSOCIAL_PROFILE="test", STREAMSOCIAL_CLUSTER=str(cluster.directory))
+    assert "topics list --data-dir" in suggestion
     properties.unlink()
     assert f"{properties} cannot be read" in call("topics", "list")
     assert topic in call("topics", "list", "-b", cluster.bootstrap)

@@ -14,6 +14,9 @@ public enum ClusterPlace: Sendable, Equatable {
   /// The default cluster: `STREAMSOCIAL_CLUSTER`, or `.streamsocial` in the current directory.
   public static let usual = Shell.environment(variable).map { ClusterPlace($0) } ?? .directory(".streamsocial")
 
+  /// The cluster that suggested commands need not name. Nil if a profile would take its place.
+  package static var implied: ClusterPlace? { ClusterProfile.impliedName == nil ? usual : nil }
+
   /// The same as a directory, for commands that start and stop processes.
   public static let usualDirectory = if case .directory(let path) = usual { path } else { ".streamsocial" }
 
@@ -28,10 +31,10 @@ public enum ClusterPlace: Sendable, Equatable {
   /// The options that name it, with a leading space. Empty if it is the default cluster.
   public var options: String {
     if case .servers(let servers) = self, servers == CommandConfig.servers { return CommandConfig.words }
-    return options(besides: Self.usual) + CommandConfig.words
+    return options(besides: Self.implied) + CommandConfig.words
   }
 
-  func options(besides usual: ClusterPlace) -> String {
+  func options(besides usual: ClusterPlace?) -> String {
     if self == usual { return "" }
     return switch self {
     case .directory(let path): " --data-dir \(Shell.word(path))"

@@ -94,19 +94,21 @@ extension ClusterProfile {
   static let option = Option.text(
     "profile", "NAME", help: "The cluster and the client properties that `profiles create` has saved")
 
+  /// The profile of commands that name neither a cluster nor client properties.
+  static var impliedName: String? {
+    if let name = environmentVariable(ProfileStore.variable) { return name.isEmpty ? nil : name }
+    return Shell.environment(ClusterPlace.variable) == nil ? (try? ProfileStore())?.defaultName : nil
+  }
+
   /// The profile of a command. Only `--profile` counts if the command names a cluster or client properties itself.
   static func chosen(_ arguments: Arguments) throws(ClusterError) -> ClusterProfile? {
     if arguments.has(option) { return try ProfileStore().profile(named: arguments[option]) }
-    if ["bootstrap-servers", "data-dir", "command-config"].contains(where: arguments.has(named:)) { return nil }
-    if let name = environmentVariable(ProfileStore.variable) {
-      return name.isEmpty ? nil : try ProfileStore().profile(named: name)
-    }
-    guard Shell.environment(ClusterPlace.variable) == nil, CommandConfig.file == nil,
-      let store = try? ProfileStore(), let name = store.defaultName
-    else { return nil }
-    let profile = try store.profile(named: name)
+    let isNamed = ["bootstrap-servers", "data-dir", "command-config"].contains(where: arguments.has(named:))
+    let isDefault = environmentVariable(ProfileStore.variable) == nil
+    guard !isNamed, let name = impliedName, !isDefault || CommandConfig.file == nil else { return nil }
+    let profile = try ProfileStore().profile(named: name)
     // The choice may be weeks old. Shells run `completion` by themselves.
-    if Terminal.errorIsTerminal, arguments.path.last != "completion" {
+    if isDefault, Terminal.errorIsTerminal, arguments.path.last != "completion" {
       Terminal.printError("Using profile \(name): \(profile.servers)")
     }
     return profile

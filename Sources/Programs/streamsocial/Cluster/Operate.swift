@@ -82,7 +82,7 @@ enum Operate {
   /// How the monitor writes suggested commands for the cluster in this directory (nil: it runs elsewhere). `isSecure`:
   /// clients must log in, even if the file with the client properties does not exist yet.
   static func commands(_ directory: String?, isSecure: Bool = false) -> LocalCommands {
-    let isUsual = directory.map { ClusterPlace.directory($0) == .usual } ?? true
+    let isUsual = directory.map { ClusterPlace.directory($0) == ClusterPlace.implied } ?? true
     var commands = LocalCommands(program: Shell.program, dataDirectory: isUsual ? nil : directory)
     commands.directory = directory
     commands.clientProperties = CommandConfig.words
