@@ -3,10 +3,8 @@
 import json
 import time
 
-import pytest
 from confluent_kafka import Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
-from support.consumers import group_consumer
 from support.monitoring import metrics
 from support.monitoring.dashboard import Dashboard
 from support.monitoring.watching import commit
@@ -68,30 +66,6 @@ def test_deleted_records_are_missed_and_no_lag(cluster, topic, scratch):
         found = until(figures, 60, "the metrics have the time lag")
     assert found["streamsocial_consumergroup_lag_seconds"] // 3600 == 3
     assert (found["kafka_consumergroup_lag"], found["streamsocial_consumergroup_missed_records"]) == (3, 5)
-
-
-@pytest.mark.parametrize("protocol", ["classic", "consumer"])
-def test_a_member_that_has_never_committed_is_behind_from_the_logs_start(cluster, topic, protocol):
-    write_hours(cluster, topic)
-    cluster.command("topics", "delete-records", topic, "-p", 0, "--before", 4, "--yes", "-b", cluster.bootstrap)
-    settings = {"group.protocol": protocol, "auto.offset.reset": "earliest", "enable.auto.commit": False}
-    member = group_consumer({"bootstrap.servers": cluster.bootstrap, "group.id": topic, **settings})
-    try:
-        member.subscribe([topic])
-        until(lambda: member.poll(0.1) is not None, 60, "the member reads")
-        row = listed(cluster, topic)
-        assert (row["lag"], row["lag_ms"] // HOUR, row["missed"]) == (6, 6, 0)
-        assert [row["lag"] for row in ask(cluster, "groups", "describe", topic)["uncommitted"]] == [6]
-        assert "lag 6  type" in cluster.command("groups", "describe", topic, "-b", cluster.bootstrap).stdout
-
-        def row_in_top():
-            groups = ask(cluster, "top", "--once")["groups"]
-            return next((group for group in groups if group["name"] == topic and "lagMilliseconds" in group), None)
-
-        row = until(row_in_top, 60, "top knows the time lag")
-        assert (row["lag"], row["lagMilliseconds"] // HOUR, row["missed"]) == (6, 6, 0)
-    finally:
-        member.close()
 
 
 def test_a_record_of_an_open_transaction_has_an_age_until_it_is_aborted(cluster, topic):

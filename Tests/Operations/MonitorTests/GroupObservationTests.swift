@@ -40,15 +40,6 @@ import Wire
     #expect(group().state == nil)
   }
 
-  @Test mutating func aMembersPartitionWithoutAnOffsetIsFollowedToo() {
-    var member = ConsumerGroupDescribeResponse.Member()
-    (member.memberId, member.assignment.topicPartitions) = ("m", [.init()])
-    (member.assignment.topicPartitions[0].topicName, member.assignment.topicPartitions[0].partitions) = ("t", [0, 1])
-    described = ("Stable", [.init(member)])
-    #expect(group().positions?.map(\.hasCommit) == [true, false])
-    #expect(group().positions?.map(\.member) == ["m", "m"])
-  }
-
   @Test mutating func aConsumerGroupShowsItsOwners() {
     var member = ConsumerGroupDescribeResponse.Member()
     (member.memberId, member.assignment.topicPartitions) = ("m", [.init()])

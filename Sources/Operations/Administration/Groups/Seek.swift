@@ -53,7 +53,7 @@ package struct Seek: Sendable {
       throw SeekError.nothingToShift(place)
     }
     if case .past(let offset) = target {
-      for place in places { try await requireNext(offset, in: place, of: described, admin, timeout: timeout) }
+      for place in places { try requireNext(offset, in: place, of: described) }
     }
 
     let starts = try await admin.offsets(of: places, at: .earliest, timeout: timeout)
@@ -92,16 +92,14 @@ package struct Seek: Sendable {
     }
   }
 
-  private func requireNext(
-    _ offset: Int64, in place: TopicPartition, of described: GroupDescription?, _ admin: Admin, timeout: Duration
-  ) async throws {
-    let backlog: Backlog?
-    if let position = described?.positions.first(where: { $0.topicPartition == place }) {
-      backlog = position.backlog
-    } else {
-      backlog = await admin.backlogs(fromStartOf: [place], timeout: timeout)[place]
+  private func requireNext(_ offset: Int64, in place: TopicPartition, of described: GroupDescription?) throws {
+    guard let backlog = described?.positions.first(where: { $0.topicPartition == place })?.backlog else {
+      throw BrokerError.unknownOffsets(of: place)
     }
-    guard let backlog else { throw BrokerError.unknownOffsets(of: place) }
     guard backlog.next == offset, backlog.lag > 0 else { throw SeekError.hasMoved(group, place, next: backlog.next) }
   }
+}
+
+extension GroupDescription.Position {
+  package var topicPartition: TopicPartition { TopicPartition(topic, PartitionID(partition)) }
 }

@@ -24,14 +24,10 @@ extension AlertRule {
         return .bad(
           nil, "\(title(group)) has members and finishes nothing\(group.stuckText)\(behind(group))\(window)", advice)
       }
-      // Kafka's protocol does not tell where a member without a committed offset has begun.
-      let unbegun =
-        group.stuck?.committed == nil && group.stuck != nil
-        ? ". The group has never committed there, so it may also have begun at the end (auto.offset.reset=latest)" : ""
       return .bad(
         nil, "\(title(group)) has members but is stalled\(group.stuckText)\(behind(group))",
         waiting + "a consumer may hang, or cannot handle that event\(reading(group, context)); find the consumer: "
-          + describe(group, context) + unbegun)
+          + describe(group, context))
     }
   }
 

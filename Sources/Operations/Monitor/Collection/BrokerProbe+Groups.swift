@@ -72,17 +72,14 @@ extension BrokerProbe {
         owners[.init(topic: place.topic, partition: place.partition.rawValue)] = (member.id, member.clientID)
       }
     }
-    let uncommitted = Set(owners.keys).subtracting((positions ?? []).map(\.place)).map {
-      ClusterObservation.Group.Position(topic: $0.topic, partition: $0.partition, committed: 0, hasCommit: false)
-    }
     return ClusterObservation.Group(
       name: listed.groupId, state: known?.state ?? (listed.groupState.isEmpty ? nil : listed.groupState),
       coordinator: coordinator, members: known?.members.count,
-      positions: positions.map { $0 + uncommitted }?.map { position in
-        var position = position
-        position.member = owners[position.place]?.member
-        position.client = owners[position.place]?.client
-        return position
+      positions: positions?.map { position in
+        let owner = owners[.init(topic: position.topic, partition: position.partition)]
+        return .init(
+          topic: position.topic, partition: position.partition, committed: position.committed, member: owner?.member,
+          client: owner?.client)
       }, type: listed.type,
       clients: Dictionary((listed.isShareGroup ? known?.members ?? [] : []).map { ($0.id, $0.clientID) }) { $1 },
       assignedTopics: listed.isShareGroup ? Set(owners.keys.map(\.topic)) : [])

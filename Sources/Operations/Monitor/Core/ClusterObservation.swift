@@ -44,9 +44,6 @@ public struct ClusterObservation: Sendable, Equatable {
       var unread: UnreadRecord?
       /// Only for a share group, whose `committed` is its start: the unfinished records. Nil if unknown.
       public var lag: Int64?
-      /// False if a member has the partition, but the group has no offset in it. `committed` is then 0, so that the
-      /// whole log counts as unread.
-      var hasCommit = true
 
       var place: ClusterHealth.TopicPartition { .init(topic: topic, partition: partition) }
     }
@@ -57,7 +54,7 @@ public struct ClusterObservation: Sendable, Equatable {
     public var coordinator: Int32?
     /// Nil if the coordinator did not return it, for example for streams groups.
     public var members: Int?
-    /// The committed offsets, and the members' other partitions. Nil if the coordinator did not return them.
+    /// The committed offsets. Nil if the coordinator did not return them.
     public var positions: [Position]?
     /// The protocol, such as `classic` or `consumer`.
     public var type: String?

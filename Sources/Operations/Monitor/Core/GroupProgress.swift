@@ -3,9 +3,8 @@ import Primitives
 
 /// Follows the consumer groups: their lag in events and time, its trend, and a verdict.
 ///
-/// A group gets the worst verdict of its partitions (`PartitionProgress`). It is UNKNOWN if it has neither
-/// offsets nor assigned partitions, or if its coordinator or a leader did not answer. A group that waits for its turn
-/// keeps its last view.
+/// A group gets the worst verdict of its partitions (`PartitionProgress`). It is UNKNOWN if it has committed nothing,
+/// or if its coordinator or a leader did not answer. A group that waits for its turn keeps its last view.
 public struct GroupProgress: Sendable {
   /// If a coordinator is silent, its groups are shown as unknown, and removed after this time. Milliseconds.
   static let forgetAfter: Int64 = 300_000
@@ -82,7 +81,7 @@ public struct GroupProgress: Sendable {
       let partitions = follow(positions, of: group, &memory.tracks, at: at)
       var view = summary(of: group, partitions, memory.tracks, at: at)
       if view.progress == memory.view.progress { view.since = memory.view.since }
-      memory.noteConsumed(positions.filter(\.hasCommit), at: at)
+      memory.noteConsumed(positions, at: at)
       view.consumedPerSecond = memory.consumedPerSecond
       memory.view = view
     } else {
@@ -103,7 +102,7 @@ public struct GroupProgress: Sendable {
     var partitions: [GroupView.Partition] = []
     for position in positions {
       var partition = GroupView.Partition(topic: position.topic, partition: position.partition, progress: .unknown)
-      partition.committed = position.hasCommit ? position.committed : nil
+      partition.committed = position.committed
       partition.member = position.member
       partition.client = position.client
       let extent = log(position.place, at: at)
@@ -111,7 +110,7 @@ public struct GroupProgress: Sendable {
         Backlog(
           committed: position.committed, start: $0.start, end: $0.end, unread: position.unread, unfinished: position.lag)
       }
-      partition.missed = position.hasCommit ? backlog?.missed : 0
+      partition.missed = backlog?.missed
       if group.isShareGroup, position.lag == nil { backlog = nil }
       var track =
         tracks.removeValue(forKey: position.place)
@@ -142,7 +141,7 @@ public struct GroupProgress: Sendable {
     var view = GroupView(name: group.name, progress: isKnown ? .ok : .unknown, since: at)
     view.progress = partitions.reduce(view.progress) { $0.worse(of: $1.progress) }
     view.partitions = partitions
-    view.committedPartitions = partitions.count { $0.committed != nil }
+    view.committedPartitions = partitions.count
     view.missed = Self.missed(in: partitions)
     if group.isShareGroup, group.members != nil {
       // The brokers count such records themselves when a worker comes to them.

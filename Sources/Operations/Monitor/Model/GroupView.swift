@@ -29,8 +29,8 @@ public struct GroupView: Codable, Sendable, Equatable {
   public var members: Int?
   /// The number of partitions with committed offsets. Absent if its coordinator did not answer.
   public var committedPartitions: Int?
-  /// Uncommitted events in all partitions with a committed offset or a member. Also absent if there are none. Deleted
-  /// events do not count.
+  /// Uncommitted events in all partitions with a committed offset. Also absent if there are none. Deleted events do
+  /// not count.
   public var lag: Int64?
   /// The age of the oldest uncommitted event, by its timestamp. Milliseconds.
   public var lagMilliseconds: Double?
@@ -58,7 +58,7 @@ public struct GroupView: Codable, Sendable, Equatable {
   public struct Partition: Codable, Sendable, Equatable {
     public var topic: String
     public var partition: Int32
-    /// For a share group, the first unfinished offset. Absent if a member has the partition, but has never committed.
+    /// For a share group, the first unfinished offset.
     public var committed: Int64?
     public var end: Int64?
     public var lag: Int64?

@@ -1,4 +1,3 @@
-import Administration
 import ClusterHost
 import CommandLineTool
 import JSON
@@ -39,13 +38,13 @@ enum ConsumerGroups {
         .refused(code: .leaderNotAvailable, message: "groups may be missing: __consumer_offsets-\($0.id) has no leader")
       }
     }
-    let backlogs = await admin.backlogs(of: groups, timeout: timeout)
-    if !groups.isEmpty || failure == nil { show(groups, backlogs, arguments) }
+    let positions = await admin.positions(of: groups, timeout: timeout)
+    if !groups.isEmpty || failure == nil { show(groups, positions, arguments) }
     if let failure { throw failure }
     return .success
   }
 
-  private static func show(_ groups: [GroupListing], _ backlogs: [String: [Backlog?]], _ arguments: Arguments) {
+  private static func show(_ groups: [GroupListing], _ positions: [String: Admin.Positions], _ arguments: Arguments) {
     if arguments[SharedOptions.output] == "json" {
       Terminal.print(
         JSON.array(
@@ -54,14 +53,14 @@ enum ConsumerGroups {
               ("id", .string(group.id)), ("state", .string(group.state)), ("type", .string(group.type)),
               ("coordinator", .integer(Int(group.coordinator))),
             ]
-            return JSON.object(fields + LagFigures(backlogs[group.id]).fields)
+            return JSON.object(fields + LagFigures(positions[group.id]).fields)
           }
         ).text())
       return
     }
     var table = Table(["GROUP", "STATE", "TYPE", ">COORDINATOR"] + LagFigures.headings)
     for group in groups {
-      table.add([group.id, group.state, group.type, "\(group.coordinator)"] + LagFigures(backlogs[group.id]).cells)
+      table.add([group.id, group.state, group.type, "\(group.coordinator)"] + LagFigures(positions[group.id]).cells)
     }
     Terminal.print(
       groups.isEmpty
@@ -84,12 +83,11 @@ enum ConsumerGroups {
         throw await explained(error, group: name, admin, arguments)
       }
       let missing = group.isShareGroup ? group.partitionsWithoutStart : await uncommitted(group, admin, arguments)
-      let waiting = await admin.backlogs(fromStartOf: group.assignedWithoutCommit, timeout: TopicText.patience(arguments))
       if arguments[SharedOptions.output] == "json" {
-        Terminal.print(json(group, missing, waiting).text())
+        Terminal.print(json(group, missing).text())
       } else {
         if name != arguments.positionals.first { Terminal.print("") }
-        Terminal.print(group.isShareGroup ? ShareGroupText.text(group) : text(group, missing?.filter { waiting[$0] == nil }, waiting))
+        Terminal.print(group.isShareGroup ? ShareGroupText.text(group) : text(group, missing))
       }
     }
     return .success
@@ -148,16 +146,12 @@ enum ConsumerGroups {
     return rest.filter { ends?[$0] != 0 }.sorted()
   }
 
-  /// `waiting` has the members' partitions without a committed offset, and `uncommitted` the others.
-  private static func text(
-    _ group: GroupDescription, _ uncommitted: [TopicPartition]?, _ waiting: [TopicPartition: Backlog]
-  ) -> String {
+  private static func text(_ group: GroupDescription, _ uncommitted: [TopicPartition]?) -> String {
     let known = group.positions.compactMap(\.lag)
-    let lag = (known + waiting.values.map(\.lag)).reduce(Int64(0)) { $0.adding(clamping: $1) }
     let unknown = known.count < group.positions.count || uncommitted != [] ? " (some partitions unknown)" : ""
     var lines = [
       "\(group.id)  \(group.state.isEmpty ? "Empty" : group.state)  coordinator \(group.coordinator)  "
-        + "members \(group.members.count)  lag \(lag)\(unknown)  type \(group.type)"
+        + "members \(group.members.count)  lag \(known.reduce(0, +))\(unknown)  type \(group.type)"
         + (group.assignor.map { "  assignor \($0)" } ?? "")
     ]
     var table = Table(["TOPIC", ">PARTITION", ">COMMITTED", ">END"] + LagFigures.headings + ["MEMBER", "CLIENT", "HOST"])
@@ -167,7 +161,7 @@ enum ConsumerGroups {
       }
       let offsets = [position.topic, "\(position.partition)", "\(position.committed)", position.end.map { "\($0)" } ?? "?"]
       let reader = [owner.map { $0.instanceID ?? $0.id } ?? "-", owner?.clientID ?? "", owner?.host ?? ""]
-      table.add(offsets + LagFigures([position.backlog]).cells + reader)
+      table.add(offsets + LagFigures([position]).cells + reader)
     }
     // Also show partitions without a committed offset, and members without a partition.
     for member in group.members {
@@ -175,29 +169,25 @@ enum ConsumerGroups {
         !group.positions.contains { $0.topic == partition.topic && $0.partition == partition.partition.rawValue }
       }
       for partition in rest {
-        let backlog = waiting[partition]
-        let offsets = [partition.topic, "\(partition.partition)", "-", backlog.map { "\($0.next + $0.lag)" } ?? "?"]
-        table.add(offsets + LagFigures([backlog]).cells + [member.instanceID ?? member.id, member.clientID, member.host])
+        table.add([
+          partition.topic, "\(partition.partition)", "-", "-", "-", "-", "-", member.instanceID ?? member.id,
+          member.clientID, member.host,
+        ])
       }
       if member.partitions.isEmpty {
         table.add(["-", "-", "-", "-", "-", "-", "-", member.instanceID ?? member.id, member.clientID, member.host])
       }
     }
     if !table.rows.isEmpty { lines += ["", table.rendered()] }
-    lines += LagFigures(group.positions.map(\.backlog)).note.flatMap { ["", $0] }
+    lines += LagFigures(group.positions).note.flatMap { ["", $0] }
     if let names = uncommitted?.map({ "\($0)" }), !names.isEmpty {
       lines += ["", "The lag excludes partitions without a committed offset: \(names.joined(separator: ", "))"]
     }
     return lines.joined(separator: "\n")
   }
 
-  /// Those in `waiting` get their lag.
-  private static func json(_ partitions: [TopicPartition], _ waiting: [TopicPartition: Backlog] = [:]) -> JSON {
-    .array(
-      partitions.map { place in
-        let fields: [(String, JSON)] = [("topic", place.topic.json), ("partition", place.partition.rawValue.json)]
-        return .object(fields + (waiting[place].map { LagFigures([$0]).fields } ?? []))
-      })
+  private static func json(_ partitions: [TopicPartition]) -> JSON {
+    .array(partitions.map { ["topic": .string($0.topic), "partition": .integer(Int($0.partition.rawValue))] })
   }
 
   private static func json(_ topic: String, _ partition: Int32, _ position: GroupDescription.Position?) -> JSON {
@@ -205,13 +195,11 @@ enum ConsumerGroups {
       ("topic", topic.json), ("partition", partition.json), ("committed", (position?.committed).json),
       ("end", (position?.end).json),
     ]
-    return .object(fields + LagFigures(position.map { [$0.backlog] }).fields)
+    return .object(fields + LagFigures(position.map { [$0] }).fields)
   }
 
   /// `uncommitted` is a field of its own, because scripts add up the numbers in a consumer group's `offsets`.
-  private static func json(
-    _ group: GroupDescription, _ uncommitted: [TopicPartition]?, _ waiting: [TopicPartition: Backlog]
-  ) -> JSON {
+  private static func json(_ group: GroupDescription, _ uncommitted: [TopicPartition]?) -> JSON {
     [
       "id": .string(group.id), "state": .string(group.state), "coordinator": .integer(Int(group.coordinator)),
       "type": .string(group.type), "assignor": group.assignor.json,
@@ -226,7 +214,7 @@ enum ConsumerGroups {
       "offsets": .array(
         group.positions.map { json($0.topic, $0.partition, $0) }
           + group.partitionsWithoutStart.map { json($0.topic, $0.partition.rawValue, nil) }),
-      "uncommitted": uncommitted.map { json($0, waiting) } ?? JSON.null,
+      "uncommitted": uncommitted.map { json($0) } ?? JSON.null,
     ]
   }
 }

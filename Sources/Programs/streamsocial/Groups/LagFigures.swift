@@ -13,14 +13,14 @@ struct LagFigures {
   private var missed: Int64?
   private let isEmpty: Bool
 
-  /// `backlogs` has one for each partition, and is nil if the partitions are unknown.
-  init(_ backlogs: [Backlog?]?) {
-    isEmpty = backlogs?.isEmpty == true
-    guard let backlogs, !backlogs.isEmpty else { return }
+  /// `positions` is nil if they are unknown.
+  init(_ positions: [GroupDescription.Position]?) {
+    isEmpty = positions?.isEmpty == true
+    guard let positions, !positions.isEmpty else { return }
     let now = WallClock.milliseconds
     func all(_ value: (Backlog) -> Int64?) -> [Int64]? {
-      let known = backlogs.compactMap { $0.flatMap(value) }
-      return known.count == backlogs.count ? known : nil
+      let known = positions.compactMap { $0.backlog.flatMap(value) }
+      return known.count == positions.count ? known : nil
     }
     lag = all { $0.lag }?.reduce(Int64(0)) { $0.adding(clamping: $1) }
     milliseconds = all { $0.age(at: now) }?.max()

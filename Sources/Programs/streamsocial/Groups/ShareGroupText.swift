@@ -7,8 +7,7 @@ enum ShareGroupText {
   static func text(_ group: GroupDescription) -> String {
     var partitions = Table(["TOPIC", ">PARTITION", ">START", ">END"] + LagFigures.headings)
     for one in group.positions {
-      partitions.add(
-        [one.topic, "\(one.partition)", "\(one.committed)", figure(one.end)] + LagFigures([one.backlog]).cells)
+      partitions.add([one.topic, "\(one.partition)", "\(one.committed)", figure(one.end)] + LagFigures([one]).cells)
     }
     for one in group.partitionsWithoutStart {
       partitions.add([one.topic, "\(one.partition)", "-", "-"] + LagFigures(nil).cells)
@@ -22,7 +21,7 @@ enum ShareGroupText {
       "\(group.id)  \(group.state)  coordinator \(group.coordinator)  members \(group.members.count)  "
       + "lag \(lag(group))  type \(group.type)"
     let tables = [partitions, members].filter { !$0.rows.isEmpty }.map { $0.rendered() }
-    return ([head] + tables + LagFigures(group.positions.map(\.backlog)).note).joined(separator: "\n\n")
+    return ([head] + tables + LagFigures(group.positions).note).joined(separator: "\n\n")
   }
 
   private static func lag(_ group: GroupDescription) -> String {
