@@ -26,6 +26,17 @@ package struct WebRequest: Sendable {
     package var systemError: Int32 = 0
   }
 
+  /// The files (PEM) that authenticate the client to an `https://` server.
+  package struct ClientCertificate: Sendable {
+    var certificate: String
+    var key: String
+
+    package init(certificate: String, key: String) {
+      self.certificate = certificate
+      self.key = key
+    }
+  }
+
   var url: String
   /// The timeout for the whole request.
   var patience: Duration
@@ -40,6 +51,7 @@ package struct WebRequest: Sendable {
   package var authorities: String?
   /// The same as a text, which takes the place of that file.
   package var authoritiesText: String?
+  package var clientCertificate: ClientCertificate?
   /// Whether to use proxies from the environment, like curl (`https_proxy`, `no_proxy`).
   package var usesProxies = true
   /// The rest of a longer response body is ignored.
@@ -123,6 +135,10 @@ package struct WebRequest: Sendable {
       ccurl_set_number(curl, handle, CURLOPT_NOSIGNAL, 1),
     ]
     if !usesProxies { codes.append(ccurl_set_text(curl, handle, CURLOPT_PROXY, "")) }
+    if let clientCertificate {
+      codes.append(ccurl_set_text(curl, handle, CURLOPT_SSLCERT, clientCertificate.certificate))
+      codes.append(ccurl_set_text(curl, handle, CURLOPT_SSLKEY, clientCertificate.key))
+    }
     if let sharing { return codes + sharing }
     if var text = authoritiesText {
       codes += text.withUTF8 { bytes in
