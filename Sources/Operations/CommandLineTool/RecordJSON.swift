@@ -12,7 +12,9 @@ package enum RecordJSON {
   }
 
   /// What `consume` prints.
-  package static func text(_ record: RecordFields) -> String {
+  package static func text(_ record: RecordFields) -> String { JSON.object(members(of: record)).text() }
+
+  package static func members(of record: RecordFields) -> [(String, JSON)] {
     var members: [(String, JSON)] = [
       ("topic", .string(record.topic)), ("partition", .integer(Int(record.partition ?? -1))),
       ("offset", .integer(Int(record.offset))), ("timestamp", .integer(Int(record.timestamp ?? -1))),
@@ -24,7 +26,7 @@ package enum RecordJSON {
       members.append(
         ("headers", .array(record.headers.map { .object([member("key", $0.name), member("value", $0.value)]) })))
     }
-    return JSON.object(members).text()
+    return members
   }
 
   /// What `produce` reads: the same format, in which only the value is required. Headers may also be an object. A
@@ -56,6 +58,12 @@ package enum RecordJSON {
       case "topic": (record.topic, ignored) = (value.string ?? "", name)
       case "delivery_count": ignored = name
       case "offset": (record.offset, ignored) = (Int64(value.integer ?? -1), name)
+      // These only say why the original bytes beside them were not decoded.
+      case "key_error", "value_error": ignored = name
+      case "key_schema", "value_schema":
+        throw RecordInputError(
+          reason: "this record was decoded, so it lacks its original bytes. To copy records, run `consume` without "
+            + "--schema-registry")
       case "saved_topic": throw RecordInputError(reason: "this is a saved topic, which `topics restore` reads")
       case "transaction_of_producer", "commit_of_producer":
         throw RecordInputError(
