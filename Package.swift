@@ -89,6 +89,7 @@ let systemLibraries: [Target] = [
   system("CSnappy", pkgConfig: homebrew == nil ? "snappy" : nil, apt: "libsnappy-dev", brew: "snappy"),
   // Not through pkg-config, which would link it. It is loaded at its first use.
   system("CCurl", pkgConfig: nil, apt: "libcurl4-openssl-dev", brew: "curl"),
+  system("CAvro", pkgConfig: homebrew == nil ? nil : "avro-c", apt: "libavro-dev", brew: "avro-c"),
   system("COpenSSL", pkgConfig: "openssl", apt: "libssl-dev", brew: "openssl@3"),
   system("CLibSSL", pkgConfig: "libssl", apt: "libssl-dev", brew: "openssl@3"),
 ]
@@ -326,7 +327,7 @@ let operations: [Target] = part(
       "Dashboard",
       [
         "HTTPServer", "EventLoop", "Monitor", "KafkaClient", "BrokerMetrics", "Wire", "Records", "Primitives",
-        "CDashboardWeb", "TopicRules",
+        "CDashboardWeb", "TopicRules", "RecordInspection", "CommandLineTool",
       ],
       exclude: ["Web"]),
     .target(name: "CDashboardWeb"),
@@ -341,6 +342,9 @@ let operations: [Target] = part(
       "Takeover", ["Primitives", "Wire", "Records", "Settings", "Security", "Mirroring", "ClusterQueries"],
       settings: testable),
     library("CommandLineTool", ["Primitives", "JSON"], settings: testable),
+    library(
+      "RecordInspection",
+      ["CommandLineTool", "SchemaFormats", "WebClient", "Records", "JSON", "Primitives", "CByteSearch"]),
   ])
 
 /// Load, faults, simulations, and the checker that judges them.
@@ -400,6 +404,9 @@ let host: [Target] = part(
     library("ProcessResources", ["BrokerMetrics", "Primitives"]),
     // Not through pkg-config: SwiftPM refuses the compiler flags that RE2 lists there.
     .target(name: "CRE2", linkerSettings: [.linkedLibrary("re2")]),
+    library("SchemaFormats", ["CAvro", "CProtobuf", "JSON", "Libc", "Primitives"]),
+    .target(name: "CProtobuf"),
+    .target(name: "CByteSearch"),
     .target(name: "CCRC32C"),
     .target(name: "CLinuxFiles"),
     .target(name: "CProcesses"),
@@ -417,7 +424,7 @@ let programs: [Target] = part(
         "CommandLineTool", "ClusterHost", "Consumers", "KafkaClient", "Lab", "Monitor", "Dashboard", "HTTPServer",
         "Sinks", "Social", "Primitives", "Wire", "Security", "Records", "CommitLog", "PosixFiles", "Machine", "JSON",
         "Importer", "Settings", "Postgres", "Database", "Mirroring", "Takeover", "Redundancy", "Secrets",
-        "TopicRules",
+        "TopicRules", "RecordInspection",
       ], swiftSettings: strict),
     .executableTarget(name: "streamsocial-broker", dependencies: ["BrokerProcess"], swiftSettings: strict),
     .executableTarget(
@@ -451,7 +458,7 @@ let optimized = alwaysOptimized.union([
   "Machine", "BrokerMetrics", "Settings",
   "Broker", "MirrorLinks", "BackupRounds", "Partitions", "CommitLog", "Journaling", "Replication", "Consensus",
   "Sharing",
-  "KafkaClient", "CommandLineTool",
+  "KafkaClient", "CommandLineTool", "RecordInspection", "SchemaFormats",
   "Social", "Language", "Visibility", "Sinks", "SQLiteResults", "PostgresResults", "Feeds", "Gateway", "Importer",
   "CheckerInput", "Lab",
   "EventLoop", "PosixFiles", "HTTPServer", "TLS", "Signatures", "Database", "Postgres", "ICU",
@@ -607,6 +614,20 @@ if let homebrew {
       target.linkerSettings = (target.linkerSettings ?? []) + [.unsafeFlags(["-L\(homebrew)/re2/lib"])]
     default: break
     }
+  }
+}
+
+// libavro and libprotobuf are linked statically, because loading them would slow down the start of every command.
+for target in allTargets {
+  switch (target.name, homebrew) {
+  case ("SchemaFormats", nil):
+    target.linkerSettings = [":libavro.a", ":libjansson.a", ":libprotobuf.a"].map { .linkedLibrary($0) }
+  case ("CProtobuf", let homebrew?):
+    target.cxxSettings = [.unsafeFlags(["-I\(homebrew)/protobuf/include", "-I\(homebrew)/abseil/include"])]
+    // libprotobuf loads the many libraries of Abseil that its headers refer to.
+    let lookup = ["-Xlinker", "-undefined", "-Xlinker", "dynamic_lookup"]
+    target.linkerSettings = [.linkedLibrary("protobuf"), .unsafeFlags(["-L\(homebrew)/protobuf/lib"] + lookup)]
+  default: break
   }
 }
 
