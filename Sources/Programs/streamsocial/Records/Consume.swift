@@ -1,7 +1,6 @@
 import ClusterHost
 import CommandLineTool
 import KafkaClient
-import Libc
 import Primitives
 
 /// `streamsocial consume`: prints records as JSON lines or in any format.
@@ -45,6 +44,10 @@ enum Consume {
       (ms), key, value and, if there are any, headers. Keys and values that are not UTF-8 are in key_base64 and
       value_base64. Ctrl-C ends it. For a backup, use `topics save`.
 
+      With --schema-registry, keys and values in Confluent's wire format are printed as JSON, which `produce` refuses.
+      Those that cannot be decoded stay bytes, with the reason in key_error or value_error. Filters see the decoded
+      JSON, and a record must meet all of them. With --group, the records that they reject are committed, too.
+
       With --share-group, any number of workers share the records, and JSON has their delivery_count. A new group begins
       with the oldest record, unless you give --offset end or it sets share.auto.offset.reset. Unless `groups config`
       says otherwise, it reads only committed records, retries with exponential backoff, and copies failed jobs to the
@@ -64,13 +67,15 @@ enum Consume {
       offset.spec, format.spec, keyDelimiter.spec, values.spec, partitions.spec, number.spec, exitAtEnd.spec,
       group.spec, shareGroup.spec, exec.spec, jobTimeout.spec, gracePeriod.spec, noDeadLetters.spec,
       fromBeginning.spec,
-    ] + SharedOptions.connection,
+    ] + SharedOptions.connection + FilterOptions.options + RegistryOptions.options,
     examples: [
       Example("streamsocial consume posts", "new records, as they arrive"),
       Example("streamsocial consume posts -e", "all existing records"),
       Example("streamsocial consume posts -o -10 -e", "the last ten of each partition"),
       Example("streamsocial consume posts -p 0 -o 0:3 -e", "offsets 0, 1 and 2 of partition 0"),
       Example("streamsocial consume posts -o @-1h -f '%d{strftime[%T]} %p/%o %k: %v\\n'", "the last hour, as text"),
+      Example("streamsocial consume posts -e --field user_id=42", "searches the whole topic"),
+      Example("streamsocial consume orders -e --schema-registry http://127.0.0.1:8085", "decodes Avro or Protobuf"),
       Example("streamsocial consume posts -g readers", "continues where the group stopped"),
       Example("streamsocial consume mails --share-group mailers --exec ./send-mail", "one of many workers of a queue"),
     ]
@@ -100,10 +105,12 @@ enum Consume {
     if try range(arguments) == nil, !arguments[exitAtEnd] {
       announceWaiting(arguments, "new records of \(arguments.positionals[0])")
     }
+    let total = reader.remaining
+    defer { printer.finish() }
     do {
-      try await reader.run { try printer.print($0) }
+      try await reader.run { try printer.print($0, of: total) }
       try await waitForTransactions(&reader, isCopy: printer.isJSON, arguments)
-      try await reader.run { try printer.print($0) }
+      try await reader.run { try printer.print($0, of: total) }
     } catch is Enough {}
     return .success
   }
@@ -175,61 +182,5 @@ enum Consume {
       servers: try SharedOptions.servers(arguments), topic: arguments.positionals[0], group: arguments[group],
       start: start, stopsAtEnd: arguments[exitAtEnd], printer: printer)
     try await loop.run()
-  }
-
-  /// Prints records until the wanted number is reached.
-  struct Printer: Sendable {
-    private let format: RecordFormat?
-    private(set) var left: Int
-    private var printed = 0
-    var isJSON: Bool { format == nil }
-
-    init(_ arguments: Arguments) throws {
-      let given = [arguments.has(Consume.format), arguments.has(keyDelimiter), arguments[values]].count { $0 }
-      guard given <= 1 else {
-        throw UsageError("use only one of --format, --key-delimiter and --values", path: arguments.path)
-      }
-      left = arguments[number]
-      do throws(RecordFormatError) {
-        if arguments.has(keyDelimiter) {
-          format = try RecordFormat(parsing: "%k\(arguments[keyDelimiter].replacing("%", with: "%%"))%v\\n")
-        } else if arguments[values] {
-          format = try RecordFormat(parsing: "%v\\n")
-        } else {
-          let text = arguments[Consume.format]
-          format = text == "json" ? nil : try RecordFormat(parsing: text)
-        }
-      } catch {
-        throw UsageError("--format: \(error)", path: arguments.path)
-      }
-    }
-
-    /// Throws `Enough` after the last wanted record.
-    mutating func print(_ records: some Sequence<RecordFields>) throws {
-      guard try Self.write(text(of: records)), left > 0 else { throw Enough() }
-    }
-
-    /// Counts these records as printed.
-    mutating func text(of records: some Sequence<RecordFields>) -> [UInt8] {
-      var out: [UInt8] = []
-      for record in records where left > 0 {
-        left -= 1
-        printed += 1
-        if let format {
-          format.write(record, count: printed, escapes: Terminal.outputIsTerminal, into: &out)
-        } else {
-          out += ControlCharacters.escaped(RecordJSON.text(record)).utf8
-          out.append(0x0A)
-        }
-      }
-      return out
-    }
-
-    /// False if the reader of our output has gone.
-    static func write(_ text: [UInt8]) throws -> Bool {
-      if Terminal.write(text, to: 1) { return true }
-      if errno == EPIPE { return false }
-      throw ClusterError(.system, "cannot write the records: \(errorText())")
-    }
   }
 }

@@ -70,6 +70,7 @@ struct GroupLoop: Sendable {
       }
     }
     output.finish(until: stop)
+    printer.finish()
     return nil
   }
 

@@ -22,6 +22,12 @@ struct GroupOutput {
     }
     writtenBytes += text.count
     let position = ConsumedRecord(topic: record.topic, partition: record.partition, offset: record.offset, value: nil)
+    // A record without text takes the place of its predecessor, so that a filter does not make the list grow.
+    if text.isEmpty, let earlier = unread.lastIndex(where: { $0.record.partition == record.partition }),
+      unread[earlier].endBytes == writtenBytes
+    {
+      unread.remove(at: earlier)
+    }
     unread.append((position, writtenBytes))
     return true
   }

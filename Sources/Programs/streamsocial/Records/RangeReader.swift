@@ -2,6 +2,7 @@ import ClusterHost
 import CommandLineTool
 import KafkaClient
 import Primitives
+import RecordInspection
 import Records
 
 /// Reads partitions of a topic between two places, also when leaders die.
@@ -30,6 +31,16 @@ struct RangeReader {
   private let readsNewPartitions: Bool
 
   var topic: TopicDescription { reader.topic }
+
+  /// The number of offsets that it has yet to read. Nil if it never stops.
+  var remaining: Int64? {
+    var sum: Int64 = 0
+    for position in positions {
+      guard let end = position.end else { return nil }
+      sum = sum.adding(clamping: max(0, end.subtracting(clamping: position.next)))
+    }
+    return sum
+  }
 
   /// Reads what the options of `consume` ask for.
   init(_ arguments: Arguments) async throws {
@@ -224,15 +235,9 @@ struct RangeReader {
   private static func fields(
     _ record: Record, _ header: RecordBatchHeader, _ answer: FetchedPartition, _ topic: String
   ) -> RecordFields {
-    var fields = RecordFields()
+    var fields = RecordFields(record, partition: answer.partition)
     fields.topic = topic
-    fields.partition = answer.partition
-    fields.offset = record.offset.rawValue
     fields.leaderEpoch = header.leaderEpoch.rawValue
-    fields.timestamp = record.timestamp
-    fields.key = record.key.map { Array($0) }
-    fields.value = record.value.map { Array($0) }
-    fields.headers = ((try? record.headers()) ?? []).map { (Array($0.key), $0.value.map { Array($0) }) }
     fields.producerID = header.producerID.rawValue
     fields.producerEpoch = header.producerEpoch
     fields.logStartOffset = answer.logStartOffset

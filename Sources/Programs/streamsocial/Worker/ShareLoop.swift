@@ -47,6 +47,11 @@ struct ShareLoop: Sendable {
         arguments.has(Consume.exec) && hasFormat,
         "--exec prints no records, so it takes no --format, --key-delimiter or --values"
       ),
+      (printer.hasFilter, "filters do not work with --share-group, because the other jobs would be accepted unseen"),
+      (
+        arguments.has(Consume.exec) && arguments.has(RegistryOptions.url),
+        "--exec gives its command the original bytes, so it takes no --schema-registry"
+      ),
     ]
     if let refusal = refusals.first(where: \.0) { throw UsageError(refusal.1, path: arguments.path) }
     if arguments.has(Consume.exec), try !JobCommand.hasValidSyntax(arguments[Consume.exec]) {
