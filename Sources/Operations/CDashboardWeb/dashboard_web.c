@@ -61,6 +61,9 @@ static const struct dashboard_web_file files[] = {
     {"/markers.js", "text/javascript; charset=utf-8", (text){
 #embed "../Dashboard/Web/markers.js" suffix(, 0)
     }},
+    {"/message-search.js", "text/javascript; charset=utf-8", (text){
+#embed "../Dashboard/Web/message-search.js" suffix(, 0)
+    }},
     {"/messages.js", "text/javascript; charset=utf-8", (text){
 #embed "../Dashboard/Web/messages.js" suffix(, 0)
     }},

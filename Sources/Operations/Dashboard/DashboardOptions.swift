@@ -1,5 +1,6 @@
 import HTTPServer
 import Monitor
+import RecordInspection
 
 /// Options of the dashboard.
 public struct DashboardOptions: Sendable {
@@ -18,6 +19,8 @@ public struct DashboardOptions: Sendable {
   /// Whether users can change anything: alerts, topics, brokers.
   public var allowsActions = false
   public var bootstrapServers: String
+  /// Decodes the keys and values of messages.
+  package var schemaRegistry: SchemaRegistry?
   /// The engine's name, only for display.
   public var engine: String?
   public var version = ""

@@ -7,7 +7,7 @@ extension DashboardServer {
   private static let clientID = "streamsocial-dashboard"
 
   func addTopicRoutes(_ server: HTTPServer) {
-    let servers = servers
+    let (servers, registry) = (servers, options.schemaRegistry)
     server.route(.get, "/api/v1/topics/{name}") { [weak self] request, responder in
       let name = request.parameters["name"] ?? ""
       self?.read(responder) { .encoding(try await TopicAnswer(Self.checked(name), servers())) }
@@ -15,7 +15,7 @@ extension DashboardServer {
     server.route(.get, "/api/v1/topics/{name}/messages") { [weak self] request, responder in
       let name = request.parameters["name"] ?? ""
       self?.read(responder) {
-        let search = try MessageSearch(request)
+        let search = try MessageSearch(request, registry: registry)
         var reader = try await TopicReader(
           Self.checked(name), servers: servers(), clientID: Self.clientID, patience: Self.patience)
         return .encoding(try await search.run(&reader))
@@ -68,60 +68,5 @@ extension DashboardServer {
     } catch BrokerError.refused(let code, let reason) where code != .leaderNotAvailable {
       throw APIError(502, "refused", "the event was rejected: \(code.name) \(reason)")
     }
-  }
-}
-
-extension MessageSearch {
-  /// Parses the query. Every number has a limit.
-  init(_ request: HTTPRequest) throws(APIError) {
-    func number(_ name: String, _ range: ClosedRange<Int64>) throws(APIError) -> Int64? {
-      guard let text = request.query(name), !text.isEmpty else { return nil }
-      guard let value = Int64(text), range.contains(value) else {
-        throw APIError(
-          400, "bad_query", "\(name) must be a number from \(range.lowerBound) to \(range.upperBound)")
-      }
-      return value
-    }
-    if let id = try number("partition", 0...Int64(Int32.max)) { partition = Int32(clamping: id) }
-    if let number = try number("limit", 1...Int64(Self.limitMax)) { limit = Int(number) }
-    switch request.query("from") ?? "newest" {
-    case "newest": from = .newest
-    case "offset":
-      guard let offset = try number("offset", 0...Int64.max) else {
-        throw APIError(400, "bad_query", "from=offset needs offset=NUMBER")
-      }
-      from = .offset(offset)
-    case "time":
-      guard let time = try number("time", 0...Int64.max) else {
-        throw APIError(400, "bad_query", "from=time needs time=MILLISECONDS since 1970")
-      }
-      from = .time(time)
-    default: throw APIError(400, "bad_query", "from must be newest, offset or time")
-    }
-    before = try Self.places(request.query("before") ?? "")
-    guard before.isEmpty || isNewest && partition == nil else {
-      throw APIError(400, "bad_query", "before needs from=newest, and cannot be combined with partition")
-    }
-    let probes = request.query("probes") ?? "show"
-    guard probes == "show" || probes == "hide" else { throw APIError(400, "bad_query", "probes must be show or hide") }
-    hidesProbes = probes == "hide"
-    key = Array((request.query("key") ?? "").utf8)
-    value = Array((request.query("value") ?? "").utf8)
-    guard key.count <= 1024, value.count <= 1024 else {
-      throw APIError(400, "bad_query", "key and value can have at most 1,024 bytes")
-    }
-  }
-
-  /// Parses offsets by partition: `0:4711,2:12`.
-  private static func places(_ text: String) throws(APIError) -> [Int32: Int64] {
-    guard !text.isEmpty else { return [:] }
-    var found: [Int32: Int64] = [:]
-    for place in text.split(separator: ",", omittingEmptySubsequences: false) {
-      let numbers = place.split(separator: ":", omittingEmptySubsequences: false)
-      guard numbers.count == 2, let partition = Int32(numbers[0]), let offset = Int64(numbers[1]), partition >= 0,
-        offset >= 0, found.updateValue(offset, forKey: partition) == nil
-      else { throw APIError(400, "bad_query", "before must have the form PARTITION:OFFSET,PARTITION:OFFSET,…") }
-    }
-    return found
   }
 }

@@ -10,6 +10,7 @@ package enum SecretArguments {
   private static let variable = "STREAMSOCIAL_SECRET_ARGUMENTS"
   private static let options: Set<Substring> = [
     "--broker-property", "--check-url", "--database", "--jwt-key", "--metrics-url", "--notify-url", "--webhook",
+    "--schema-registry",
   ]
 
   /// The same command, with these options in its environment. It must start one of our programs.

@@ -152,6 +152,7 @@ enum Up {
   private static func inBackground(_ options: ClusterOptions, _ arguments: Arguments, words: [String]) async throws {
     let started = ContinuousClock.now
     try Alerting.check(arguments)
+    _ = try RegistryOptions.registry(arguments)
     let gatewayPort = try PlatformCommand.port(beside: arguments)
     try await DetachedSupervisor.start(words, dataDirectory: options.dataDirectory)
     try CommandConfig.useFile(ofClusterIn: options.dataDirectory)

@@ -13,7 +13,8 @@ struct UpOptions {
 
   static let ofPlatform = GatewayAccess.options + EraseCommand.platformOptions + PlatformCommand.consumerOptions
   /// The options that are saved, besides the broker properties.
-  private static let specs = ofPlatform + Alerting.options + [PlatformCommand.port.spec, DashboardHost.port.spec]
+  private static let specs =
+    ofPlatform + Alerting.options + RegistryOptions.options + [PlatformCommand.port.spec, DashboardHost.port.spec]
 
   /// The variables that select the platform's data. Only their names are saved, because one may contain a password.
   private static let variables = [ResultOptions.databaseVariable, TopicPrefix.variable]

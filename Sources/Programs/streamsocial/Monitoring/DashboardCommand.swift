@@ -25,7 +25,7 @@ enum DashboardCommand {
     options: [
       SharedOptions.bootstrapServers.spec, SharedOptions.connectDirectory.spec, DashboardHost.port.spec, address.spec,
       hosts.spec, tokenFile.spec, tokens.spec, DashboardHost.allowActions.spec,
-    ] + Watching.options + Alerting.options,
+    ] + Watching.options + Alerting.options + RegistryOptions.options,
     examples: [
       Example("streamsocial dashboard", "the cluster in ./.streamsocial, or else on 127.0.0.1:9092"),
       Example(
@@ -57,6 +57,7 @@ enum DashboardCommand {
     options.port = UInt16(clamping: arguments[DashboardHost.port])
     options.address = arguments[address]
     options.hosts = arguments[hosts]
+    options.schemaRegistry = try RegistryOptions.registry(arguments)
     options.allowsActions = arguments[DashboardHost.allowActions]
     options.token = try DashboardToken.given(by: tokenFile, arguments)
     let usual: TokenRule = options.token != nil || ClientSecurity.ofThisProcess.authenticates ? .always : .public

@@ -59,6 +59,7 @@ final class DashboardHost: Sendable {
 
   static let local: [OptionSpec] =
     ([port.spec, allowActions.spec] + Alerting.options).under("Options for the dashboard and its alerts")
+    + RegistryOptions.options
 
   /// Starts the dashboard and its monitor for a cluster that this process supervises. If the port is taken, the cluster
   /// runs without a dashboard; this is an error only if the user chose the port. Nil if there is neither a page nor a
@@ -99,6 +100,7 @@ final class DashboardHost: Sendable {
     var options = DashboardOptions(bootstrapServers: cluster.bootstrapServers)
     options.port = UInt16(clamping: arguments[port])
     options.engine = cluster.options.engine.rawValue
+    options.schemaRegistry = try RegistryOptions.registry(arguments)
     options.allowsActions = arguments[allowActions]
     if DashboardToken.isNeeded(beside: cluster.options) {
       options.token = try DashboardToken.generated(in: cluster.options.dataDirectory)
@@ -113,6 +115,7 @@ final class DashboardHost: Sendable {
   /// Checks the options, and the port if the user chose it, before the command does work that takes time.
   static func check(_ arguments: Arguments) throws {
     try Alerting.check(arguments)
+    _ = try RegistryOptions.registry(arguments)
     let port = arguments[port]
     guard arguments.has(Self.port), port > 0, Ports.isTaken(port) else { return }
     throw PortTaken(address: "127.0.0.1", port: UInt16(clamping: port))
