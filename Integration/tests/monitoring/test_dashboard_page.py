@@ -16,6 +16,7 @@ from support.monitoring.fake_dashboard import FakeDashboard
 from support.paths import ROOT
 from support.ports import free_port
 from support.monitoring.scenes import MARKUP
+from support.waiting import until
 
 WEB = ROOT / "Sources" / "Operations" / "Dashboard" / "Web"
 STATES = {"healthy": "Healthy", "degraded": "Degraded", "unavailable": "Unavailable", "down": "Unavailable"}
@@ -870,38 +871,47 @@ def test_a_time_of_another_day_has_its_date(browser):
         expect(page.locator("#alerts-firing li").first).to_contain_text("since 2026-05-28 20:26:26")
 
 
-def test_an_incomplete_search_says_so_and_can_continue(browser):
+def test_a_search_goes_on_by_itself_and_can_be_cancelled_and_continued(browser):
     older = [{"partition": 0, "before": 5000}, {"partition": 1, "before": 6100}]
-    answers = [
-        {"messages": [message(9000 - number, "hay") for number in range(20)], "scanned": 60, "complete": True, "older": older},
-        {"messages": [], "scanned": 20_000, "complete": False, "older": older},
-        {"messages": [message(4321, "a needle", partition=1)], "scanned": 20_000, "complete": False, "older": older[:1]},
-        {"messages": [message(12, "another needle")], "scanned": 5000, "complete": True, "older": []},
-    ]
+    hay = {"messages": [message(9000 - number, "hay") for number in range(20)], "scanned": 60, "older": older}
     with FakeDashboard("healthy", paced=False) as fake, browser.page(fake.address) as page:
         live(page)
-        queries = answered(page, "posts", answers)
+        answered(page, "posts", [hay])
         page.locator("#topics .disclosure", has_text="posts").click()
         note, rows = page.locator("#panel-messages .empty"), page.locator("#panel-messages .messages tbody tr:visible")
         expect(note).to_have_text("20 messages; 60 checked.")
         back = page.get_by_role("button", name="Search older messages")
         expect(back).to_be_visible()
+        held = []
+        page.route("**/api/v1/topics/posts/messages?*", lambda route: held.append(route))
+
+        def request(number):
+            until(lambda: page.evaluate("1") and len(held) > number, 30, "the page asks")
+            return held[number]
+
         page.get_by_label("Value contains").fill("needle")
         page.get_by_role("button", name="Read", exact=True).click()
-        expect(note).to_have_text("No message; 20,000 checked; older messages were not checked.")
+        request(0).fulfill(json={"messages": [], "scanned": 20_000, "remaining": 30_000, "older": older})
+        expect(note).to_have_text("Searching: 20,000 of about 50,000 checked, 0 found…")
+        expect(page.get_by_role("progressbar", name="Progress of the search")).to_have_attribute("value", "0.4")
+        request(1)
+        page.get_by_role("button", name="Cancel").click()
+        expect(note).to_have_text("Cancelled. No message; 20,000 checked; older messages were not checked.")
         expect(rows).to_have_count(0)
         # The search continues with its original query, even if the form has changed.
         page.get_by_label("Value contains").fill("something else")
         back.click()
-        expect(note).to_have_text("1 message; 40,000 checked; older messages were not checked.")
-        back.click()
-        expect(note).to_have_text("2 messages; 45,000 checked.")
+        failure = {"partition": 1, "message": "no leader"}
+        request(2).fulfill(json={"messages": [message(4321, "a needle")], "scanned": 900, "older": older, "errors": [failure]})
+        request(3).fulfill(json={"messages": [message(12, "another needle")], "scanned": 100, "older": []})
+        expect(note).to_have_text("2 messages; 21,000 checked; 1 partition could not be checked (no leader).")
         expect(rows).to_have_count(2)
         expect(rows.last).to_contain_text("another needle")
         expect(back).to_be_hidden()
         assert page.evaluate("document.activeElement.getAttribute('aria-label')") == "Messages"
-        assert [query.get("before") for query in queries] == [None, None, "0:5000,1:6100", "0:5000"]
-        assert {query["value"] for query in queries[1:]} == {"needle"} and {query["from"] for query in queries} == {"newest"}
+        queries = [dict(urllib.parse.parse_qsl(urllib.parse.urlsplit(route.request.url).query)) for route in held]
+        assert [query.get("before") for query in queries] == [None, "0:5000,1:6100", "0:5000,1:6100", "0:5000"]
+        assert {query["value"] for query in queries} == {"needle"} and {query["from"] for query in queries} == {"newest"}
 
 
 def test_json_is_formatted_without_other_changes(browser):

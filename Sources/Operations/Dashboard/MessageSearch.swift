@@ -1,10 +1,12 @@
 import KafkaClient
+import RecordInspection
 
-/// Reads messages of a topic: the newest ones, or from an offset or a time, with a search in key and value. There are
-/// limits for the amount that it reads and returns.
+/// Reads messages of a topic: the newest ones, or from an offset or a time, with a filter. It scans until it has enough
+/// messages, reaches the end, or runs out of time. Its answer says where the next request continues, so the server keeps
+/// nothing between requests, and a client cancels a search by asking no more.
 ///
 /// Messages of one partition are in the order of their offsets. Several partitions are merged by timestamp.
-struct MessageSearch {
+struct MessageSearch: Sendable {
   enum From {
     case newest
     case offset(Int64)
@@ -13,81 +15,100 @@ struct MessageSearch {
   }
 
   static let limitMax = 500
-  /// The largest number of records to read for one request, over all partitions.
-  static let scannedMax = 20_000
-  /// The largest number of bytes to fetch for one request.
-  static let bytesMax = 32 << 20
+  static let timeoutMaxMilliseconds: Int64 = 10_000
   static let valueMax = 64 << 10
   static let answerMax = 4 << 20
 
+  var inspector: RecordInspector
   var from = From.newest
-  /// With `newest`, only these partitions, each below an offset. Empty for all partitions from their ends.
-  var before: [Int32: Int64] = [:]
+  /// Where an earlier request has stopped, by partition. If there are any, only these partitions are read.
+  var places: [Int32: Int64] = [:]
   /// Nil for all partitions.
   var partition: Int32?
   var limit = 50
-  /// Bytes that the key or value must contain. Empty for any.
-  var key: [UInt8] = []
-  var value: [UInt8] = []
+  var timeout = Duration.milliseconds(timeoutMaxMilliseconds)
   /// Whether to skip the records that gateways write for their own use.
   var hidesProbes = false
 
   var isNewest: Bool { if case .newest = from { true } else { false } }
-  var hasFilter: Bool { !key.isEmpty || !value.isEmpty }
+
+  /// Counts the records that were checked.
+  struct Tally {
+    var scanned = 0
+    var undecodable: MessagesAnswer.Undecodable?
+
+    mutating func add(_ other: Tally) {
+      scanned += other.scanned
+      guard let more = other.undecodable else { return }
+      undecodable = .init(count: (undecodable?.count ?? 0) + more.count, reason: undecodable?.reason ?? more.reason)
+    }
+  }
 
   /// The result of one partition.
   struct Found {
     /// The newest first with `newest`, otherwise by offset.
     var messages: [MessagesAnswer.Message] = []
-    var scanned = 0
-    var isComplete = true
-    /// When searching backwards: the start of the search, how far it got, and the partition's first offset.
-    var begunBelow: Int64 = 0
-    var lookedBackTo: Int64 = 0
-    var start: Int64 = 0
+    var tally = Tally()
+    /// Where the search began, how far it got, and the partition's start or end.
+    var began: Int64
+    var reached: Int64
+    var goal: Int64
   }
 
   func run(_ reader: inout TopicReader) async throws -> MessagesAnswer {
-    var answer = MessagesAnswer(messages: [], scanned: 0, complete: true)
-    let wanted = try partitions(of: reader.topic)
-    let budget = Budget(
-      records: max(1, Self.scannedMax / max(1, wanted.count)), bytes: max(1, Self.bytesMax / max(1, wanted.count)))
-    var places: [(partition: Int32, count: Int, found: Found)] = []
-    for partition in wanted {
-      // A partition without a leader must not hide the others, unless it is the only one requested.
+    let deadline = ContinuousClock.now + timeout
+    var answer = MessagesAnswer()
+    var tally = Tally()
+    var results: [(partition: Int32, count: Int, found: Found)] = []
+    let wanted = try partitions(of: reader.topic).map(\.id)
+    let fetchBytes = min(1 << 20, max(32 << 10, (32 << 20) / max(1, wanted.count)))
+    for (index, partition) in wanted.enumerated() {
+      let share = (deadline - .now) / (wanted.count - index)
       do {
-        var found = try await read(partition.id, &reader, budget)
+        var found = try await read(Part(partition: partition, deadline: .now + share, fetchBytes: fetchBytes), &reader)
         answer.messages = joined(answer.messages, found.messages)
-        answer.scanned += found.scanned
-        answer.complete = answer.complete && found.isComplete
+        tally.add(found.tally)
         let count = found.messages.count
+        if count < limit, found.reached != found.goal { answer.complete = false }
         found.messages = []
-        places.append((partition.id, count, found))
+        results.append((partition, count, found))
       } catch {
-        if self.partition != nil || before.count == 1 { throw error }
+        // A partition without a leader must not hide the others, unless it is the only one requested.
+        if self.partition != nil || places.count == 1 { throw error }
         answer.complete = false
-        if let below = before[partition.id] {
-          places.append((partition.id, 0, Found(begunBelow: below, lookedBackTo: below)))
-        }
+        answer.errors.append(.init(partition: partition, message: "\(error)"))
       }
     }
+    (answer.scanned, answer.undecodable) = (tally.scanned, tally.undecodable)
     answer.cap(Self.answerMax)
-    if isNewest {
-      let shown = Dictionary(grouping: answer.messages, by: \.partition)
-      answer.older = places.compactMap { place in
-        let messages = shown[place.partition] ?? []
-        let isCut = messages.count < place.count
-        let before = isCut ? messages.last?.offset ?? place.found.begunBelow : place.found.lookedBackTo
-        return before > place.found.start ? .init(partition: place.partition, before: before) : nil
-      }
-    }
+    addContinuation(of: results, to: &answer)
     return answer
+  }
+
+  /// A partition continues after its last message in the answer, if some of its messages did not fit.
+  private func addContinuation(of results: [(partition: Int32, count: Int, found: Found)], to answer: inout MessagesAnswer) {
+    let shown = Dictionary(grouping: answer.messages, by: \.partition)
+    var next: [Int32: Int64] = [:]
+    for error in answer.errors { next[error.partition] = places[error.partition] }
+    for (partition, count, found) in results {
+      let messages = shown[partition] ?? []
+      let afterLast: Int64 = messages.last.map { isNewest ? $0.offset : $0.offset + 1 } ?? found.began
+      let place = messages.count < count ? afterLast : found.reached
+      if place != found.goal { next[partition] = place }
+      answer.remaining += abs(found.goal - place)
+    }
+    let sorted = next.sorted { $0.key < $1.key }
+    if isNewest {
+      answer.older = sorted.map { .init(partition: $0.key, before: $0.value) }
+    } else {
+      answer.newer = sorted.map { .init(partition: $0.key, offset: $0.value) }
+    }
   }
 
   private func partitions(of topic: TopicDescription) throws -> [TopicDescription.Partition] {
     if let partition { return [try topic.partition(partition)] }
-    guard !before.isEmpty else { return topic.partitions }
-    return try before.keys.sorted().map { try topic.partition($0) }
+    guard !places.isEmpty else { return topic.partitions }
+    return try places.keys.sorted().map { try topic.partition($0) }
   }
 
   /// Merges two sorted lists, up to `limit` messages.

@@ -299,6 +299,7 @@ import Testing
     "limit=0", "limit=501", "limit=x", "partition=-1", "partition=2147483648",
     "key=\(String(repeating: "k", count: 1025))", "before=7", "before=0:-1", "before=-1:0", "before=0:1,",
     "before=0:1,0:2", "before=0:1&partition=0", "before=0:1&from=offset&offset=0",
+    "offsets=0:1", "from=offset&offsets=0:1&partition=0", "timeout=10001", "field=name", "field==1",
   ])
   func badQueriesAreRefused(_ query: String) async throws {
     let answer = try await Served().ask("GET /api/v1/topics/t/messages?\(query)")

@@ -14,13 +14,20 @@ import Testing
       var partition: Int32
       var before: Int64
     }
+    struct Newer: Decodable {
+      var partition: Int32
+      var offset: Int64
+    }
     var messages: [Message]
     var scanned: Int
     var complete: Bool
+    var remaining: Int64
     var older: [Older]?
+    var newer: [Newer]?
     var offsets: [Int64] { messages.map(\.offset) }
     /// The parameter for the next page.
     var before: String { (older ?? []).map { "\($0.partition):\($0.before)" }.joined(separator: ",") }
+    var after: String { (newer ?? []).map { "\($0.partition):\($0.offset)" }.joined(separator: ",") }
   }
 
   /// A stand-in broker, and a dashboard that uses it.
@@ -47,16 +54,24 @@ import Testing
 
   // MARK: the newest
 
-  /// A search that ended at a limit says so, and where to continue.
+  @Test(arguments: ["from=newest", "from=offset&offset=0"])
+  func aSearchScansToTheEnd(_ from: String) async throws {
+    let setting = try Setting(.filled(0..<25_000, batchOf: 500) { $0 % 24_800 == 100 ? "needle" : "hay" })
+    let answer = try await setting.ask("value=needle&\(from)")
+    #expect(answer.offsets.sorted() == [100, 24_900])
+    #expect(answer.scanned == 25_000 && answer.remaining == 0 && answer.complete)
+  }
+
+  /// A search that ran out of time says so, and where to continue.
   @Test func anIncompleteSearchSaysWhereToContinue() async throws {
     let setting = try Setting(.filled(0..<25_000, batchOf: 500) { $0 == 100 ? "needle" : "hay" })
-    let first = try await setting.ask("value=needle")
+    let first = try await setting.ask("value=needle&timeout=0")
     #expect(first.messages.isEmpty)
-    #expect(first.scanned == 20_000 && !first.complete)
-    #expect(first.older == [.init(partition: 0, before: 5_000)])
+    #expect(first.scanned == 500 && first.remaining == 24_500 && !first.complete)
+    #expect(first.older == [.init(partition: 0, before: 24_500)])
     let rest = try await setting.ask("value=needle&before=\(first.before)")
     #expect(rest.offsets == [100])
-    #expect(rest.scanned == 5_000 && rest.complete)
+    #expect(rest.scanned == 24_500 && rest.complete)
     #expect(rest.older == [])
   }
 
@@ -72,19 +87,21 @@ import Testing
   }
 
   /// All pages together have each message once, whichever partition has the newer ones.
-  @Test func olderPagesMissAndRepeatNothing() async throws {
+  @Test(arguments: [true, false])
+  func pagesMissAndRepeatNothing(isBackwards: Bool) async throws {
     let logs: [HandMadeLog] = [
       .filled(0..<17, batchOf: 3) { "\($0)" }, .filled(5..<9, batchOf: 4) { "\($0)" }, HandMadeLog(start: 3),
       .filled(10..<40, batchOf: 7) { "\($0)" },
     ]
     let setting = try Setting(StandInBroker(logs))
     var seen: [String] = []
-    var page = try await setting.ask("limit=6")
+    var page = try await setting.ask(isBackwards ? "limit=6" : "limit=6&from=offset&offset=0")
     for _ in 0..<20 {
       seen += page.messages.map { "\($0.partition):\($0.offset)" }
-      #expect(page.messages.count == 6 || page.before.isEmpty)
-      if page.before.isEmpty { break }
-      page = try await setting.ask("limit=6&before=\(page.before)")
+      #expect(page.remaining == Int64(51 - seen.count))
+      if page.before.isEmpty, page.after.isEmpty { break }
+      #expect(page.messages.count == 6)
+      page = try await setting.ask(isBackwards ? "limit=6&before=\(page.before)" : "limit=6&from=offset&offsets=\(page.after)")
     }
     let all = logs.indices.flatMap { index in (logs[index].start..<logs[index].end).map { "\(index):\($0)" } }
     #expect(seen.count == all.count && Set(seen) == Set(all))

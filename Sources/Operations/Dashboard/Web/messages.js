@@ -1,15 +1,16 @@
 // Shows a topic's messages and produces new ones. Keys, values and headers can be hostile, so they are only shown as text.
 
-import { get, path, post } from "./api.js";
+import { path, post } from "./api.js";
 import { confirm } from "./dialog.js";
 import { element, field, notice, select, setHidden, setText } from "./dom.js";
-import { count, cut, dateAndClock, plural } from "./format.js";
+import { count, cut, dateAndClock } from "./format.js";
+import { Search } from "./message-search.js";
 
 const previewMax = 160;
 const indentMax = 50; // levels
 const shownMax = 100_000; // characters of one value
-const rowsMax = 2000; // rows of one search with all its older pages
-const olderMax = 500; // partitions that fit into one request
+const rowsMax = 2000; // rows of one search with all its pages
+const formatNames = { avro: "Avro", protobuf: "Protobuf", json: "JSON Schema" };
 
 /** Returns `node` (the element), `read()` (loads messages) and `partitions(n)` (sets the number of partitions). */
 export function makeMessages(topic, place) {
@@ -19,6 +20,8 @@ export function makeMessages(topic, place) {
   const time = field("Time", { type: "datetime-local", step: "1" });
   const key = field("Key contains", { type: "search", maxlength: "200" });
   const value = field("Value contains", { type: "search", maxlength: "200" });
+  const header = field("Header", { type: "search", maxlength: "200", placeholder: "name=value" });
+  const jsonField = field("JSON field", { type: "search", maxlength: "200", placeholder: "customer.id=42" });
   const limit = select("At most", [["20", "20"], ["50", "50"], ["100", "100"], ["500", "500"]]);
   const probes = element("input", { type: "checkbox", onchange: () => read() });
   const linked = /^\d+$/.test(place.get("partition")) ? place.get("partition") : undefined;
@@ -30,10 +33,12 @@ export function makeMessages(topic, place) {
   }
   const note = element("p", { class: "empty", "aria-live": "polite" });
   const rows = element("tbody");
-  const back = element("button", { type: "button", class: "small", text: "Search older messages", hidden: true });
+  const more = element("button", { type: "button", class: "small", hidden: true, onclick: () => run() });
+  const progress = element("progress", { "aria-label": "Progress of the search", hidden: true });
+  const cancel = element("button", { type: "button", class: "small", text: "Cancel", hidden: true, onclick: () => asked.abort() });
   const list = element("div", { class: "scroll limited", tabindex: "0", role: "region", "aria-label": "Messages" });
-  const form = element("form", { class: "message-form" }, from.label, partition.label, offset.label, time.label, key.label, value.label, limit.label,
-    element("button", { class: "primary", text: "Read" }),
+  const form = element("form", { class: "message-form" }, from.label, partition.label, offset.label, time.label, key.label, value.label,
+    header.label, jsonField.label, limit.label, element("button", { class: "primary", text: "Read" }),
     element("label", { class: "check", title: "Records that gateways write to check the platform" }, probes, "show probe records"));
   const adapt = () => {
     setHidden(offset.label, from.input.value !== "offset");
@@ -43,45 +48,53 @@ export function makeMessages(topic, place) {
   adapt();
 
   let asked;
-  let search; // the current search: its query, the numbers of found and checked messages, and where to continue
-  const read = () => ask({ words: query(), found: 0, scanned: 0, older: [] });
+  let search;
+  function read() {
+    search = new Search(topic, query());
+    rows.replaceChildren();
+    setHidden(more, true);
+    run();
+  }
 
-  async function ask(mine) {
+  /** Continues the search until it has as many further messages as the form asked for, or reaches the end. */
+  async function run() {
     asked?.abort();
     const request = new AbortController();
     asked = request;
-    const isFirst = mine !== search;
-    setText(note, "Loading…");
+    const goal = Math.min(search.found + search.limit, rowsMax);
+    let prefix = "";
     try {
-      const answer = await get(`${path("topics", topic, "messages")}?${mine.words}`, request.signal);
-      const more = answer.messages.slice(0, 500).flatMap(messageRows);
-      if (isFirst) rows.replaceChildren(...more);
-      else rows.append(...more);
-      search = mine;
-      mine.found += answer.messages.length;
-      mine.scanned += answer.scanned ?? 0;
-      mine.older = answer.older ?? [];
-      setText(note, said(mine, answer.complete !== false));
+      do {
+        showProgress();
+        const messages = await search.step(goal - search.found, request.signal);
+        rows.append(...messages.slice(0, 500).flatMap(messageRows));
+      } while (search.hasMore && search.found < goal && node.isConnected);
     } catch (error) {
-      if (request.signal.aborted) return;
-      if (isFirst) {
-        rows.replaceChildren();
-        search = undefined;
-      }
-      setText(note, `Cannot load messages: ${error.message}`);
+      if (asked !== request) return;
+      prefix = request.signal.aborted ? "Cancelled. " : `Cannot load messages: ${error.message}. `;
     }
-    const mayGoOn = canGoOn(search);
-    // Keep the keyboard focus when the button disappears.
-    if (!mayGoOn && document.activeElement === back) list.focus();
-    setHidden(back, !mayGoOn);
+    showResult(prefix);
   }
 
-  /** Continues the same search where it stopped. */
-  back.addEventListener("click", () => {
-    search.words.delete("partition");
-    search.words.set("before", search.older.map((place) => `${place.partition}:${place.before}`).join(","));
-    ask(search);
-  });
+  function showProgress() {
+    setText(note, search.progress);
+    if (search.places === undefined) progress.removeAttribute("value");
+    else progress.value = search.scanned / Math.max(1, search.scanned + search.remaining);
+    setHidden(progress, !search.hasFilter);
+    setHidden(cancel, !search.hasFilter);
+  }
+
+  function showResult(prefix) {
+    const hasBegun = search.places !== undefined;
+    const mayGoOn = hasBegun && search.hasMore && search.found < rowsMax;
+    setText(note, `${prefix}${hasBegun ? search.summary : ""}`.trim());
+    // Keep the keyboard focus when a button disappears.
+    if (document.activeElement === cancel || (!mayGoOn && document.activeElement === more)) list.focus();
+    setHidden(progress, true);
+    setHidden(cancel, true);
+    setText(more, `Search ${search.direction} messages`);
+    setHidden(more, !mayGoOn);
+  }
 
   function query() {
     const words = new URLSearchParams({ from: from.input.value, limit: limit.input.value });
@@ -89,8 +102,9 @@ export function makeMessages(topic, place) {
     if (from.input.value === "offset") words.set("offset", offset.input.value || "0");
     const at = new Date(time.input.value).getTime();
     if (from.input.value === "time") words.set("time", String(Number.isFinite(at) ? at : Date.now() - 60_000));
-    if (key.input.value !== "") words.set("key", key.input.value);
-    if (value.input.value !== "") words.set("value", value.input.value);
+    for (const [name, { input }] of Object.entries({ key, value, header, field: jsonField })) {
+      if (input.value !== "") words.set(name, input.value);
+    }
     if (!probes.checked) words.set("probes", "hide");
     return words;
   }
@@ -103,7 +117,7 @@ export function makeMessages(topic, place) {
     element("th", { scope: "col", class: index === 1 || index === 2 ? "number" : undefined, text: name })));
   head.children[0].append(element("span", { class: "unseen", text: "Open" }));
   list.append(element("table", { class: "messages" }, element("thead", {}, head), rows));
-  const node = element("div", {}, form, note, list, back);
+  const node = element("div", {}, form, element("div", { class: "search-state" }, cancel, progress, note), list, more);
   return {
     node, read,
     partitions(number) {
@@ -115,17 +129,18 @@ export function makeMessages(topic, place) {
   };
 }
 
-const canGoOn = (search) => search !== undefined && search.older.length > 0 && search.older.length <= olderMax && search.found < rowsMax;
-
-function said(search, isComplete) {
-  const found = search.found === 0 ? "No message" : plural(search.found, "message");
-  return `${found}; ${count(search.scanned)} checked${isComplete ? "" : missed(search)}.`;
+/** The format of a decoded value, or a warning. Nothing for other values. */
+function mark(message) {
+  if (message.valueError) return [element("span", { class: "pill", "data-tone": "warn", text: "not decoded" })];
+  return message.valueSchema ? [element("span", { class: "pill", text: formatNames[message.valueSchema.format] })] : [];
 }
 
-function missed(search) {
-  if (search.words.get("from") !== "newest") return "; there are more messages: narrow the search";
-  if (search.older.length === 0) return "; some partitions could not be checked";
-  return canGoOn(search) ? "; older messages were not checked" : "; older messages were not checked: narrow the search";
+/** How a key or value was decoded, or why not. */
+function decodingNotes(name, schema, error) {
+  if (error) return [`The ${name} is shown as base64, because it cannot be decoded: ${cut(error, 500)}`];
+  if (!schema) return [];
+  const decoded = `The ${name} was decoded as ${formatNames[schema.format]} with schema ${schema.id ?? schema.guid}`;
+  return [schema.warning ? `${decoded}; ${schema.warning}` : decoded];
 }
 
 function messageRows(message) {
@@ -139,7 +154,7 @@ function messageRows(message) {
     element("td", { class: "number", text: String(message.offset) }),
     element("td", { class: "nowrap", text: dateAndClock(message.timestamp) }),
     element("td", { class: "mono name", text: key === null ? "none" : cut(key, 80) }),
-    element("td", { class: "mono value", text: value === null ? "none (tombstone)" : cut(value, previewMax) }));
+    element("td", { class: "mono value" }, ...mark(message), value === null ? "none (tombstone)" : cut(value, previewMax)));
   const detail = element("tr", { class: "detail", hidden: true });
   button.addEventListener("click", () => {
     const opening = detail.hidden;
@@ -157,14 +172,20 @@ function messageDetail(message) {
       element("dt", { text: cut(header.key, 200) }), element("dd", { class: "mono", text: cut(header.value ?? "none", 1000) }),
     ])));
   }
+  if (message.keySchema) parts.push(element("p", { class: "mono", text: `Key: ${cut(message.key, 2000)}` }));
   const text = pretty(message.value ?? "");
   parts.push(element("pre", { text: cut(text, shownMax) }));
   const notes = [];
-  if (message.valueEncoding === "base64") notes.push("not UTF-8: shown as base64");
+  if (message.valueEncoding === "base64" && !message.valueError) {
+    notes.push("not UTF-8: shown as base64; with --schema-registry, the dashboard decodes Avro and Protobuf");
+  }
   if (message.truncated) notes.push("truncated by the server");
   if (text.length > shownMax) notes.push(`truncated after ${count(shownMax)} characters`);
   if (notes.length) parts.push(element("p", { class: "empty", text: `${notes.join("; ")}.` }));
-  return parts;
+  const decodings = [
+    ...decodingNotes("value", message.valueSchema, message.valueError), ...decodingNotes("key", message.keySchema, message.keyError),
+  ];
+  return [...parts, ...decodings.map((text) => element("p", { class: "empty", text: `${text}.` }))];
 }
 
 /** Formats JSON on several lines, and returns other text unchanged. It changes only the space between tokens, so long
