@@ -34,7 +34,7 @@ from support.security.tls import Authority
 from support.services.schema_registry import SchemaRegistry
 
 
-def record(name, **fields):
+def record(name, /, **fields):
     return {"type": "record", "name": name, "fields": [{"name": field, "type": kind} for field, kind in fields.items()]}
 
 
@@ -144,7 +144,7 @@ def test_all_types_of_avro_are_decoded(topic):
         | {name: decimal.Decimal(text) for name, text in numbers.items()}
         | {"data": b"\xff\0", "odd": float("nan")}
     )
-    topic.write(topic.avro(schema, value), None, key=topic.avro("string", "o-1", field=MessageField.KEY))
+    topic.write(topic.avro(schema, value), None, key=topic.avro({"type": "string"}, "o-1", field=MessageField.KEY))
     whole, tombstone = topic.decoded()
     assert whole["value"] == same | numbers | {"data": "/wA=", "odd": "NaN"}
     assert (whole["key"], whole["key_schema"], whole["value_schema"]["id"]) == ("o-1", {"format": "avro", "id": 2}, 1)
@@ -182,6 +182,7 @@ def test_protobuf_is_decoded_with_imports_and_nested_types(topic, form):
     assert any(entry.get("references") for entry in topic.registry.entries)
     for entry in topic.registry.entries if form == "source" else []:
         name = descriptor_pb2.FileDescriptorProto.FromString(base64.b64decode(entry["schema"])).name
+        name = name.replace("operations.proto", "operations_proto.proto")
         entry["schema"] = (pathlib.Path(sysconfig.get_path("purelib")) / name).read_text()
     assert [line.get("value", line) for line in topic.decoded()] == [as_json(message) for message in messages]
     assert [line["offset"] for line in topic.decoded("--value-contains", "<é>")] == [0]
@@ -244,14 +245,14 @@ def test_a_record_that_cannot_be_decoded_stays_bytes_and_reading_continues(topic
     good, huge = topic.avro(ORDER, order(1)), b"\xfe\xff\xff\xff\xff\xff\xff\xff\x7f"
     proto = 'syntax = "proto3"; message A { string text = 1; }'
     damaged = {
-        good[:-3]: "(field name)",
+        good[:-3]: "Cannot read 3 bytes from memory buffer (field name)",
         good + b"\0": "longer than the schema allows",
         b"\0\0\0\x03\xe7abc": "schema 999: the registry",
         b"\0\0": "no complete schema id",
         b"\xff\xfe": "magic byte",
-        framed("string", b"\x01"): "Cannot",
-        framed("string", huge): "Cannot",
-        framed("bytes", b"\x03"): "Cannot",
+        framed("string", b"\x01"): "a length is out of range",
+        framed("string", huge): "a length is out of range",
+        framed("bytes", b"\x03"): "a length is out of range",
         framed("string", b"\x02\xff"): "not UTF-8",
         framed({"type": "enum", "name": "E", "symbols": ["A"]}, b"\x08"): "no symbol 4",
         framed(["null", "int"], b"\x08"): "union",

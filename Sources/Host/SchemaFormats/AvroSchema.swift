@@ -4,7 +4,7 @@ import Synchronization
 
 /// An Avro schema, which converts Avro's binary encoding to JSON with libavro.
 package final class AvroSchema: @unchecked Sendable {
-  /// libavro keeps its last error in a global buffer.
+  /// libavro keeps its last error and its allocator in global variables.
   private static let library = Mutex(())
 
   private let parsed: avro_schema_t
@@ -26,32 +26,40 @@ package final class AvroSchema: @unchecked Sendable {
     root = types[0].children[references.count]
   }
 
-  deinit { avro_schema_decref(parsed) }
+  deinit { Self.library.withLock { _ in _ = avro_schema_decref(parsed) } }
 
   /// Unions become their branch's value, bytes become base64, and decimals become strings such as "12.30".
   package func json(of bytes: ArraySlice<UInt8>) throws(SchemaError) -> [UInt8] {
     let writer = AvroJSONWriter(types)
+    let allocator = AvroAllocator(recordBytes: bytes.count)
     let failure: String? = Self.library.withLock { _ in
-      bytes.withUnsafeBytes { bytes in
-        guard let reader = avro_reader_memory(bytes.bindMemory(to: CChar.self).baseAddress, Int64(bytes.count)) else {
-          return "out of memory"
-        }
-        defer { avro_reader_free(reader) }
-        var value = writer.value(ofType: root)
-        guard avro_value_read(reader, &value) == 0 else {
-          return (writer.failure ?? String(cString: avro_strerror())) + (writer.field.map { " (field \($0))" } ?? "")
-        }
-        return avro_skip(reader, 1) == 0 ? "it is longer than the schema allows" : nil
-      }
+      allocator.use { bytes.withUnsafeBytes { read($0, into: writer, allocator) } }
     }
     if let failure { throw SchemaError(failure) }
     return writer.finish()
   }
 
+  /// Returns why it has failed.
+  private func read(_ bytes: UnsafeRawBufferPointer, into writer: AvroJSONWriter, _ allocator: AvroAllocator) -> String?
+  {
+    guard let reader = avro_reader_memory(bytes.bindMemory(to: CChar.self).baseAddress, Int64(bytes.count)) else {
+      return "out of memory"
+    }
+    defer { avro_reader_free(reader) }
+    cavro_clear_error()
+    var value = writer.value(ofType: root)
+    if avro_value_read(reader, &value) == 0 {
+      return avro_skip(reader, 1) == 0 ? "it is longer than the schema allows" : nil
+    }
+    let libraryError = allocator.hasRefused ? "a length is out of range" : String(cString: avro_strerror())
+    return (writer.failure ?? libraryError) + (writer.field.map { " (field \($0))" } ?? "")
+  }
+
   private static func parse(_ text: String) throws(SchemaError) -> avro_schema_t {
     var schema: avro_schema_t?
     let failure: String? = library.withLock { _ in
-      avro_schema_from_json_length(text, text.utf8.count, &schema) == 0 ? nil : String(cString: avro_strerror())
+      cavro_clear_error()
+      return avro_schema_from_json_length(text, text.utf8.count, &schema) == 0 ? nil : String(cString: avro_strerror())
     }
     guard failure == nil, let schema else { throw SchemaError(failure ?? "it is empty") }
     return schema
