@@ -158,7 +158,7 @@ final class LeaderUploads {
     ObjectFailure(
       .damaged,
       "the manifest is missing or damaged, or lacks records below offset \(log.localStartOffset), which have left the "
-        + "disk. Put the objects back, or delete up to there with kafka-delete-records.sh")
+        + "disk. Put the objects back, or delete up to there with streamsocial topics delete-records")
   }
 
   private func refill(from stored: Manifest, _ done: @escaping PartitionTier.Done) {
