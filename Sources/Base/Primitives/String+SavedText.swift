@@ -5,7 +5,7 @@ public struct NotUTF8: Error, CustomStringConvertible {
   public var description: String { errorText(EILSEQ) }
 }
 
-extension Array<UInt8> {
+extension [UInt8] {
   /// Without the byte order mark with which some editors begin a UTF-8 file.
   public var withoutByteOrderMark: [UInt8] { starts(with: [0xef, 0xbb, 0xbf]) ? Array(dropFirst(3)) : self }
 

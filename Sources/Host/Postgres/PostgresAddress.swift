@@ -100,7 +100,9 @@ public struct PostgresAddress: Sendable, CustomStringConvertible {
 
   private init(firstLineOf bytes: [UInt8]) throws(DatabaseError) {
     let text: String
-    do { text = try String(savedText: bytes) } catch { throw .refused("the file with the database's address: \(error)") }
+    do { text = try String(savedText: bytes) } catch {
+      throw .refused("the file with the database's address: \(error)")
+    }
     try self.init(String(text.prefix { !$0.isNewline }))
   }
 
