@@ -83,6 +83,7 @@ let systemLibraries: [Target] = [
   system("CICU", pkgConfig: "icu-i18n", apt: "libicu-dev", brew: "icu4c"),
   system("CMicroHTTPD", pkgConfig: "libmicrohttpd", apt: "libmicrohttpd-dev", brew: "libmicrohttpd"),
   system("CExpat", pkgConfig: "expat", apt: "libexpat1-dev", brew: "expat"),
+  system("CCSV", pkgConfig: nil, apt: "libcsv-dev", brew: "libcsv"),
   system("CZlib", pkgConfig: "zlib", apt: "zlib1g-dev", brew: "zlib"),
   system("CLZ4", pkgConfig: "liblz4", apt: "liblz4-dev", brew: "lz4"),
   system("CZstd", pkgConfig: "libzstd", apt: "libzstd-dev", brew: "zstd"),
@@ -272,7 +273,8 @@ let platform: [Target] = part(
         "Visibility", "Database", "Postgres", "PosixFiles", "Social", "Language", "Primitives", "Libc", "JSON",
         "Signatures",
       ]),
-    library("Importer", ["Libc", "Database", "ICU", "Social", "JSON", "Primitives"], settings: testable),
+    library(
+      "Importer", ["Libc", "Database", "ICU", "Social", "JSON", "Primitives", "CCSV", "CStrptime"], settings: testable),
     library(
       "Erasure",
       [
@@ -403,6 +405,7 @@ let host: [Target] = part(
     .target(name: "CCRC32C"),
     .target(name: "CLinuxFiles"),
     .target(name: "CProcesses"),
+    .target(name: "CStrptime"),
   ])
 
 /// The executables. `simulate` is not shipped.
@@ -596,12 +599,14 @@ let chosenTests = Context.environment["TESTS"].map { $0.split(separator: ",").ma
 
 let allTargets = systemLibraries + modules + testTargets
 
-// pkg-config tells nothing usable about Homebrew's snappy and RE2, and the compiler does not search there by itself.
+// pkg-config tells nothing usable about Homebrew's snappy, libcsv and RE2, and the compiler does not search there.
 if let homebrew {
   for target in allTargets {
     switch target.name {
     case "CSnappy": target.path = "Sources/Host/CSnappy/Homebrew"
     case "Records": target.linkerSettings = [.unsafeFlags(["-L\(homebrew)/snappy/lib"])]
+    case "CCSV": target.path = "Sources/Host/CCSV/Homebrew"
+    case "Importer": target.linkerSettings = [.unsafeFlags(["-L\(homebrew)/libcsv/lib"])]
     case "CRE2":
       target.cxxSettings = [.unsafeFlags(["-I\(homebrew)/re2/include", "-I\(homebrew)/abseil/include"])]
       target.linkerSettings = (target.linkerSettings ?? []) + [.unsafeFlags(["-L\(homebrew)/re2/lib"])]

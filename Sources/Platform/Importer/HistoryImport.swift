@@ -4,231 +4,214 @@ import Social
 /// Turns files with an app's past into events, which the caller writes.
 ///
 /// It first reads all files and makes a plan. While the plan has questions, it gives no events and remembers nothing.
-public final class HistoryImport {
-  /// A line that was not imported.
-  public struct Rejection: Equatable, Sendable {
-    public var file: String
-    public var line: Int
-    public var reason: String
-    /// Whether the app had hidden it, so that there is nothing to correct.
-    public var isHidden: Bool
+package final class HistoryImport {
+  /// A line that must be corrected.
+  package struct Rejection: Equatable, Sendable {
+    package var file: String
+    package var line: Int
+    package var reason: String
   }
 
-  public struct Output: Sendable {
-    /// Each event with its value for the log.
-    public var events: [(event: Event, value: [UInt8])] = []
-    public var rejections: [Rejection] = []
-    public var notes: [String] = []
+  package struct Item: Sendable {
+    package let event: Event
+    /// The event's value for the log.
+    package let value: [UInt8]
+    /// Whether only the followers of a private account may read it.
+    package let isPrivate: Bool
+
+    init(_ event: Event, value: [UInt8]? = nil, isPrivate: Bool = false) {
+      self.event = event
+      self.value = value ?? event.json
+      self.isPrivate = isPrivate
+    }
+
+    package var timeInUTC: String { TimeReader.inUTC(event.id.milliseconds) }
+  }
+
+  package struct Output: Sendable {
+    package var events: [Item] = []
+    package var rejections: [Rejection] = []
+    /// The number of lines that are left out, because the app hides them.
+    package var hidden = 0
     /// The number of events that are left out, because their account or post was deleted on the platform.
     package var outdated = 0
     /// Whether the events end likes and follows that the export has withdrawn.
     var isWithdrawal = false
 
-    mutating func add(_ new: [Event]) { events += new.map { ($0, $0.json) } }
+    mutating func add(_ new: [Event]) { events += new.map { Item($0) } }
 
-    mutating func reject(_ file: ImportFile, line: Int, _ mistake: Mistake) {
-      var rejection = Rejection(file: file.source.name, line: line, reason: mistake.reason, isHidden: mistake.isHidden)
-      if file.sparedLines.contains(line) {
-        rejection.isHidden = false
-        rejection.reason += ". It is not deleted, because a newer export may have published it. "
-        rejection.reason += ExportAge.advice
+    mutating func reject(line: Int, of file: ImportFile, _ mistake: Mistake) {
+      if mistake.isHidden {
+        hidden += 1
+      } else {
+        rejections.append(Rejection(file: file.name, line: line, reason: mistake.reason))
       }
-      rejections.append(rejection)
     }
-  }
-
-  /// A reason why the import cannot go on.
-  public struct Failure: Error, CustomStringConvertible {
-    public var description: String
   }
 
   /// Does a part of some work. Returns false when none is left.
   private typealias Step = (inout Output) throws -> Bool
 
-  public private(set) var plan = ImportPlan()
-  private let ledger: Ledger
-  private var edits: LaterEdits?
+  package private(set) var plan = ImportPlan()
+  private let file: LedgerFile
   private var steps: [Step] = []
 
   /// Reads all sources. `ledger` is the file that remembers the app's ids.
-  public init(_ sources: [ImportSource], ledger path: String, _ options: ImportOptions) throws {
-    guard let times = TimeReader(zone: options.zone, order: options.dateOrder) else {
-      throw Failure(
-        description: "there is no time zone \(Mistake.quoted(options.zone)). Use a name such as Europe/Berlin")
-    }
-    ledger = try Self.explainingErrors {
-      try Ledger(LedgerFile(path: path, isCopy: options.isDryRun), options)
-    }
-    try Self.explainingErrors {
-      try ledger.file.transaction {
-        try ledger.hiddenUsers.catchUp()
-        if try !ledger.knows(Ledger.tellsLog) { try takeOverLedger(at: path, options) }
-        let files = try survey(sources, options, times)
-        if plan.questions.isEmpty { try prepareSteps(files, options) }
-        if !plan.questions.isEmpty { steps = [] }
-        try options.platform.requireComplete()
-        return plan.questions.isEmpty
+  package init(_ sources: [ImportSource], ledger path: String, _ options: ImportOptions) throws {
+    let times = try TimeReader(options.times)
+    let asOf = try options.asOf.map { try Self.time(ofExport: $0, times, now: options.now) }
+    let files = sources.map { ImportFile($0, options, times) }
+    file = try Self.explainingErrors { try LedgerFile(path: path, isCopy: options.isDryRun) }
+    try transaction {
+      let ledger = try Ledger(file, options)
+      if ledger.isLost {
+        plan.notes.append(
+          "The platform has earlier imports, which \(path) does not know. If you have their import.db, put it there. "
+            + "Otherwise import all files of the export, because a row finds its post only among them")
       }
+      try makePlan(files, ledger, asOf: asOf, options)
+      try options.platform.requireComplete()
+      return !steps.isEmpty
     }
   }
 
   /// Whether the ledger knows an earlier import. One that a question has stopped leaves an empty ledger.
   package static func hasImported(ledger path: String) throws -> Bool {
-    try explainingErrors { try LedgerFile(path: path, isCopy: false).has("SELECT 1 FROM fact WHERE text = 'imported'") }
-  }
-
-  /// Prepares a new ledger, or one of an earlier release.
-  private func takeOverLedger(at path: String, _ options: ImportOptions) throws {
-    try ledger.note(Ledger.tellsLog)
-    try ledger.privateUsers.adoptLeftOut(options.names)
-    guard try ledger.inherit(from: options.platform) else { return }
-    plan.notes.append(
-      "The platform has rows of earlier imports, which \(path) does not know. So this import may not take back "
-        + "all that is hidden now, and leaves out users without such rows unless a file has their rows. If you have "
-        + "the import.db of the earlier imports, put it there, and run the command again")
+    try explainingErrors { try LedgerFile(path: path, isCopy: false).has("SELECT 1 FROM last_import") }
   }
 
   /// The next events. Nil after the last.
-  public func next() throws -> Output? {
+  package func next() throws -> Output? {
     guard let step = steps.first else { return nil }
     var output = Output()
-    try Self.explainingErrors {
-      try ledger.file.transaction {
-        if try !step(&output) { steps.removeFirst() }
-        output.add(try edits?.take() ?? [])
-        let isWithdrawal = output.isWithdrawal
-        output.add(
-          try output.events.compactMap { try ledger.privateUsers.consent(to: $0.event, isWithdrawal: isWithdrawal) })
-        let count = output.events.count
-        try output.events.removeAll { try ledger.deletions.outdate($0.event) }
-        output.outdated = count - output.events.count
-        return true
-      }
+    try transaction {
+      if try !step(&output) { steps.removeFirst() }
+      return true
     }
     return output
   }
 
-  private func survey(_ sources: [ImportSource], _ options: ImportOptions, _ times: TimeReader) throws -> [ImportFile] {
-    let names = sources.map { FileName($0.name) }
-    let hadHiddenUsers = !ledger.privateUsers.isEmpty || !ledger.hiddenUsers.isEmpty
-    var files: [ImportFile] = []
-    for source in sources {
-      do {
-        guard let file = try ImportFile(source, options.meanings.applied(to: options, for: source.name), times) else {
-          plan.emptyFiles.append(source.name)
-          continue
-        }
-        try file.survey(into: &plan, ledger, among: names)
-        files.append(file)
-      } catch let mistake as Mistake {
-        plan.questions.append(.init(file: source.name, text: mistake.reason))
-        plan.meanings.add(header: mistake.header, of: source.name, options)
-      }
+  /// Call it when the log has all events.
+  package func noteStored() throws {
+    try transaction {
+      try file.run("UPDATE last_import SET is_stored = 1")
+      return true
     }
-    plan.questions += files.compactMap { $0.questionAboutUserID(among: files) }
-    for (file, summary) in zip(files, plan.files) { plan.meanings.add(file.columns, summary, plan.questions) }
-    if plan.questions.isEmpty { plan.questions = try RowCheck(files: files, ledger: ledger).questions() }
-    if plan.questions.isEmpty {
-      let check = CompletenessCheck(files: files, emptyFiles: plan.emptyFiles, ledger: ledger, options: options)
-      let history = HistoryCheck(files: files, ledger: ledger, options: options)
-      plan.questions = try check.questions() + history.run()
+  }
+
+  // MARK: - The plan
+
+  private static func time(ofExport text: String, _ times: TimeReader, now: Int64) throws -> Int64 {
+    if text.lowercased() == "now" { return now }
+    guard case .time(let time, _) = times.read(text) else {
+      throw ImportFailure("--as-of \(text.quoted) is no time. Write it like 2026-03-05T15:04:05Z, or write now")
     }
-    if plan.questions.isEmpty {
-      try LostColumnCheck(files: files, ledger: ledger, options: options, hadHiddenUsers: hadHiddenUsers).run(
-        into: &plan)
+    guard time <= now + 5 * 60_000 else {
+      throw ImportFailure("--as-of \(text.quoted) is in the future. Add its offset from UTC, as in +01:00")
     }
-    plan.keptHidden = try ledger.keptHiddenCount()
+    return min(time, now)
+  }
+
+  /// Each stage relies on the answers to those before it.
+  private func makePlan(_ files: [ImportFile], _ ledger: Ledger, asOf: Int64?, _ options: ImportOptions) throws {
+    plan.questions = try files.flatMap { try FileSurvey($0, ledger).run() }
+    plan.files = files.map(\.summary)
+    plan.notes += files.filter { $0.mapper.columns.all.isEmpty }.map { "\($0.name): it is empty" }
+    guard plan.questions.isEmpty else { return }
+
+    let check = ExportCheck(files: files, ledger: ledger, options: options)
+    let order = ExportOrder(
+      stated: asOf, digest: check.digest, last: ledger.last, isRepeated: ledger.isRepeated, now: options.now)
+    plan.isAlreadyStored = order == .alreadyStored
+    plan.questions = try check.questions() + [order.question].compactMap(\.self)
+    guard plan.questions.isEmpty, case .current(let time) = order else { return }
+
+    plan.keptHidden = try ledger.restrictions.settle()
+    let withdrawal = try Withdrawal(files, ledger, options)
+    plan.questions = try RowCheck(files: files, ledger: ledger, withdrawal: withdrawal, options: options).questions()
+    guard plan.questions.isEmpty else { return }
+
+    plan.notes += withdrawal.notes
+    try ledger.begin(asOf: time, digest: check.digest)
+    try prepareSteps(files, ledger, withdrawal, options)
+  }
+
+  // MARK: - The steps
+
+  private func prepareSteps(_ given: [ImportFile], _ ledger: Ledger, _ withdrawal: Withdrawal, _ options: ImportOptions)
+    throws
+  {
     // Mentions in posts need the handles, and an interrupted import must not leave posts without the blocks.
-    let others = files.filter { $0.columns.usualType != .profile }
-    return files.filter { $0.columns.usualType == .profile } + others.filter { $0.types.contains(.block) }
-      + others.filter { !$0.types.contains(.block) }
-  }
-
-  private func prepareSteps(_ files: [ImportFile], _ options: ImportOptions) throws {
-    let age = try ExportAge(files, ledger, options)
-    if !options.allowsPublishing, !ledger.privateUsers.isEmpty, files.contains(where: { $0.types.contains(.follow) }) {
-      try ledger.privateUsers.findOutdated(
-        exported: files.map(\.exported).max() ?? options.now, newerUsersFiles: age.timesOfNewerUsers(than: files))
-    }
-    if ledger.privateUsers.hasOutdated {
-      plan.notes.append(
-        "Some private accounts were locked by their owners, or by newer files, so their new followers become requests. "
-          + "To accept them, add --allow-publish")
-    }
-    let undone = try UndoneBonds(ledger.file)
-    if options.removesMissingFollowers { try ledger.missingFollowers.remove(through: undone) }
-    let edits = try LaterEdits(ledger, age, options.platform)
-    self.edits = edits
-    // A user's events stay in their order. So all that hides comes first, and a lock ends last.
-    addStep(writing: ledger.privateUsers.nextLocks)
-    if try ledger.knows("imported") {
-      let withdrawal = try Withdrawal(files, ledger, age, options)
-      if !options.allowsDeletions, let question = try withdrawal.questionAboutDeletions(in: files) {
-        plan.questions.append(question)
-      }
-      for file in files where file.hasMarks {
-        addStep(reading: file, namesMistakes: false) { row, line, output in
-          guard let event = try withdrawal.undo(row, line: line, in: file), try !undone.add(event) else { return }
-          output.add([event])
-        }
-      }
-      addStep(writing: withdrawal.nextDeletions)
-    }
-    addStep(writing: ledger.hiddenUsers.nextEvents)
-    let conversion = try Conversion(files, ledger, age, undone, edits)
-    for (number, file) in files.enumerated() {
-      addStep(reading: file, namesMistakes: true) { try conversion.convert($0, file: number, line: $1, into: &$2) }
-    }
-    steps.append { try conversion.convertWaiting(into: &$0) }
-    steps.append { output in
+    func rank(_ file: ImportFile) -> Int { file.settings.type == .profile ? 0 : file.has(EventType.block) ? 1 : 2 }
+    let files = given.sorted { rank($0) < rank($1) }
+    let audience = Audience(ledger: ledger, isAllPublic: options.mapping.isAllPublic)
+    let edits = try LaterEdits(ledger, options.platform)
+    let conversion = try Conversion(files, audience, withdrawal.undone, edits)
+    // A user's events stay in their order, so all that hides comes first.
+    var parts = [
+      Self.step(for: ledger.accounts.pages(withAnyOf: .locked), ledger.restrictions.lock),
+      Self.step(for: ledger.accounts.pages(withAnyOf: Standing.hidden.union(.isPardoned))) {
+        try ledger.restrictions.removal(of: $0, isRepeated: ledger.isRepeated)
+      },
+      Self.step(for: withdrawal.nextDeletions) { $0 },
+    ]
+    parts += files.indices.map { Self.step(converting: files[$0], number: $0, conversion) }
+    parts.append { try conversion.convertWaiting(into: &$0) }
+    parts.append { output in
       output.isWithdrawal = true
-      output.add(try undone.next())
+      output.add(try withdrawal.undone.next())
       return !output.events.isEmpty
     }
-    addStep(writing: ledger.privateUsers.nextUnlocks)
-    steps.append { output in
-      if let note = try edits.noteOnMissingRows() { output.notes.append(note) }
-      return false
-    }
-    try ledger.note("imported")
-    for file in files {
-      for column in file.columns.all where column.isWellKnown && ColumnNames.usual[column.name] == nil {
-        try ledger.note(CompletenessCheck.fact(thatHidesRows: column, of: file))
+    steps = parts.map { part in
+      { output in
+        let hasMore = try part(&output)
+        let isWithdrawal = output.isWithdrawal
+        output.add(try edits.take())
+        output.add(try output.events.compactMap { try audience.consent(to: $0.event, isWithdrawal: isWithdrawal) })
+        let count = output.events.count
+        try output.events.removeAll { try ledger.isOutdated($0.event) }
+        output.outdated = count - output.events.count
+        return hasMore
       }
     }
-    for rule in files.flatMap(\.columns.options.publicValues) {
-      for value in rule.values { try ledger.note(Withdrawal.fact(thatIsPublic: value, in: rule.column)) }
+  }
+
+  private static func step<Element>(
+    for nextPage: @escaping () throws -> [Element], _ event: @escaping (Element) throws -> Event?
+  ) -> Step {
+    { output in
+      let page = try nextPage()
+      output.add(try page.compactMap(event))
+      return !page.isEmpty
     }
   }
 
-  private func addStep(writing next: @escaping () throws -> [Event]) {
-    steps.append { output in
-      output.add(try next())
-      return !output.events.isEmpty
-    }
-  }
-
-  private func addStep(
-    reading file: ImportFile, namesMistakes: Bool, _ take: @escaping (Row, Int, inout Output) throws -> Void
-  ) {
+  private static func step(converting file: ImportFile, number: Int, _ conversion: Conversion) -> Step {
     let reader = file.reader()
-    steps.append { output in
-      guard let rows = try reader.next() else { return false }
-      for (line, found) in rows {
+    return { output in
+      guard let records = try reader.next() else {
+        if reader.digest == file.digest { return false }
+        throw ImportFailure("\(file.name) has changed during the import. Import it again")
+      }
+      for record in records {
         do {
-          var fields = try found.get()
-          try take(file.columns.row(&fields), line, &output)
+          guard let row = try file.mapper.row(record) else { throw Mistake.hidden }
+          try conversion.convert(row, file: number, into: &output)
         } catch let mistake as Mistake {
-          if namesMistakes { output.reject(file, line: line, mistake) }
+          output.reject(line: record.line, of: file, mistake)
         }
       }
       return true
     }
   }
 
+  private func transaction(_ body: () throws -> Bool) throws {
+    try Self.explainingErrors { try file.transaction(body) }
+  }
+
   private static func explainingErrors<Value>(_ body: () throws -> Value) throws -> Value {
     do { return try body() } catch let error as DatabaseError {
-      throw Failure(description: "the ids of the imported posts cannot be stored: \(error)")
+      throw ImportFailure("the ids of the imported posts cannot be stored: \(error)")
     }
   }
 }

@@ -1,17 +1,15 @@
-import Database
 import Libc
 import Social
 
 /// Takes the handles of deleted accounts out of `import.db`. It has no texts of posts.
 package enum ImportErasure {
   /// `gone` calls its argument with every deleted account. Does nothing if there is no such file.
-  package static func run(ledger path: String, gone: @escaping ((UserID) -> Void) throws -> Void) throws {
+  package static func run(ledger path: String, gone: ((UserID) -> Void) throws -> Void) throws {
     guard access(path, F_OK) == 0 else { return }
     let file = try LedgerFile(path: path, isCopy: false)
     try file.transaction {
-      _ = try PlatformDeletions(file) { take in
-        try withoutActuallyEscaping(take) { take in try gone { take(.user($0)) } }
-      }
+      try file.run("CREATE TEMP TABLE gone(id TEXT PRIMARY KEY) WITHOUT ROWID")
+      try PlatformState.forAll(gone) { try file.run("INSERT OR IGNORE INTO gone VALUES (?)", $0.description) }
       try hideHandles(in: file)
       return true
     }

@@ -1,79 +1,77 @@
 import Social
 
-/// What the user has said about the files of an import.
-public struct ImportOptions: Sendable {
-  /// A choice for all files, and others for single ones.
-  public struct ByFile<Value: Sendable>: Sendable {
-    public var all: Value?
-    public var single: [String: Value] = [:]
+/// What quotes and backslashes mean in a file.
+package enum FileFormat: String, Sendable {
+  /// RFC 4180.
+  case csv
+  case json
+  /// Each character stands for itself.
+  case plain
+  /// PostgreSQL's `COPY`, `mysql --batch`, and `INTO OUTFILE` without `ENCLOSED BY`.
+  case text
+  /// `INTO OUTFILE` with `ENCLOSED BY '"'`.
+  case mysql
 
-    public init() {}
+  var hasQuotes: Bool { self != .plain && self != .text }
 
-    public subscript(file: String) -> Value? { single[file] ?? all }
-  }
-
-  /// The values of a column that mean public. `NULL` is a missing value, and `*` is every other.
-  struct PublicValues: Sendable {
-    var column: String
-    /// Nil for rows of all types.
-    var type: EventType?
-    var values: [String]
-
-    func contains(_ text: String) -> Bool {
-      if values.contains(text) { return true }
-      if Vocabulary.isEmpty(text) { return values.contains("NULL") }
-      // Exports spell truth in many ways.
-      if Vocabulary.isFalse(text) { return values.contains(where: Vocabulary.isFalse) }
-      return values.contains("*") || Vocabulary.isTrue(text) && values.contains(where: Vocabulary.isTrue)
+  var explanation: String {
+    switch self {
+    case .csv: "quotes enclose a field, and a backslash is a backslash"
+    case .json: "it is ordinary JSON"
+    case .plain: "quotes and backslashes belong to the texts"
+    case .text: "it is the text format of PostgreSQL or MySQL, where a backslash begins an escape"
+    case .mysql: "MySQL wrote it with ENCLOSED BY, so that a backslash begins an escape"
     }
   }
+}
 
-  /// The type of rows that name none. Otherwise the file's name says it.
-  public var types = ByFile<EventType>()
-  public var dialects = ByFile<Dialect>()
-  public var headers = ByFile<[String]>()
-  public var names = ColumnNames()
-  public var dateOrder: DateOrder?
-  /// The zone of times that name none.
-  public var zone = "UTC"
+/// What the user has stated about one file.
+struct FileSettings {
+  /// The type of rows that name none.
+  var type: EventType?
+  var format: FileFormat?
+  /// The names of the columns, if the file has none.
+  var header: [String]?
+  /// The word for a missing value. Empty if there is none.
+  var null: String?
+}
+
+/// What the user has stated about an import.
+package struct ImportOptions: Sendable {
+  /// A choice for all files, and others for single ones.
+  package struct ByFile<Value: Sendable>: Sendable {
+    package var all: Value?
+    package var single: [String: Value] = [:]
+
+    package init() {}
+
+    package subscript(file: String) -> Value? { single[file] ?? all }
+  }
+
+  package var mapping = Mapping()
+  package var types = ByFile<EventType>()
+  package var formats = ByFile<FileFormat>()
+  package var headers = ByFile<[String]>()
+  package var nulls = ByFile<String>()
+  package var times = TimeSettings()
+  /// When the files were exported: a time, or `now`.
+  package var asOf: String?
   /// Whether the ledger stays as it is.
-  public var isDryRun = false
+  package var isDryRun = false
   /// Unix milliseconds. Later times are rejected.
-  public var now: Int64
-  /// Whether the files are known to be only a part of the export, so that a missing row hides nothing.
-  package var allowsPartial = false
-  /// Whether the user has stated that accounts are public, unless the files mark them.
-  package var isAllPublic = false
-  /// Whether the files may delete posts and accounts that an earlier import has published.
-  package var allowsDeletions = false
-  /// Whether the files may unlock or unsuspend an account that an earlier import has hidden.
-  package var allowsPublishing = false
-  /// Whether the files may delete, edit and accept followers although a newer export may have been imported.
-  package var allowsOutdated = false
+  package var now: Int64
   /// Whether an imported follower of a private account is removed if the files no longer have the follow.
   package var removesMissingFollowers = false
-  /// Whether the app has lifted the blocks of earlier imports that the files no longer have.
-  package var allowsMissingBlocks = false
   /// Whether the app's users may share their ids with simulated users.
   package var allowsSimulatedUsers = false
   package var platform = PlatformState()
-  package var meanings = ColumnMeanings()
-  private(set) var publicValues: [PublicValues] = []
 
-  public init(now: Int64) { self.now = now }
+  package init(now: Int64) { self.now = now }
 
-  /// Of the rows with this column, takes only those with one of these values. `like:score` means only rows of likes.
-  public mutating func takeOnly(_ values: [String], of column: String) {
-    let parts = column.split(separator: ":", maxSplits: 1).map(String.init)
-    let type = parts.count == 2 ? Self.type(named: parts[0]) : nil
-    let name = ColumnNames.plain(type == nil ? column : parts[1])
-    if let index = publicValues.firstIndex(where: { $0.column == name && $0.type == type }) {
-      publicValues[index].values += values
-    } else {
-      publicValues.append(PublicValues(column: name, type: type, values: values))
-    }
+  /// A file with exactly the name of a type, such as `posts.csv`, needs no other statement of it.
+  func settings(of file: String) -> FileSettings {
+    let stem = file.lastPathStep.split(separator: ".", maxSplits: 1).first.map(String.init) ?? ""
+    let type = types.single[file] ?? mapping.type(ofRowsIn: file) ?? types.all ?? EventType(rowName: stem)
+    return FileSettings(type: type, format: formats[file], header: headers[file], null: nulls[file])
   }
-
-  /// Our type for a name such as `users` or `reply`. Nil if there is none.
-  public static func type(named name: String) -> EventType? { Draft.type(named: name) }
 }

@@ -9,16 +9,12 @@ package struct PlatformState: Sendable {
   package var eachDeletion: @Sendable ((Bond.Target) -> Void) -> Void = { _ in }
   /// Calls its argument with every post and comment that has an id of the app.
   package var eachImportedPost: @Sendable ((PostID) -> Void) -> Void = { _ in }
-  /// Calls its argument with the users of whom an import has certainly published something, perhaps several times.
-  package var eachImportedUser: @Sendable ((UserID) -> Void) -> Void = { _ in }
   /// Calls its argument with every `suspend` and `unsuspend` of earlier imports.
   package var eachRuling: @Sendable ((Event) -> Void) -> Void = { _ in }
   /// Calls its argument with every locked account, and the id of its `lock`.
   package var eachLock: @Sendable (((user: UserID, id: EventID)) -> Void) -> Void = { _ in }
   /// Calls its argument with every `accept_follower` that is in effect.
   package var eachAcceptance: @Sendable ((Event) -> Void) -> Void = { _ in }
-  /// Whether a user has a profile, a post or a bond.
-  package var isActive: @Sendable (UserID) throws -> Bool = { _ in false }
   /// Whether the user has made the account public on the platform, so that an import's lock has no effect.
   package var isUnlockedByOwner: @Sendable (UserID) throws -> Bool = { _ in false }
   package var contents: @Sendable ([PostID]) throws -> [PostID: Content] = { _ in [:] }

@@ -1,157 +1,111 @@
 import Primitives
 import Social
 
-/// What a row says, before its time is read and its post is found.
+/// What a row says, before its time is read and its post is found. Handles must have been replaced by ids.
 struct Draft {
-  /// The app's id of a post or comment, the table in which to look first, and the column that has the id.
-  typealias Reference = (id: String, kind: Ledger.Kind, column: Column)
-
   let type: EventType
   let user: UserID
-  /// The app's id of the post or comment that the row creates, and its table.
-  private(set) var own: (id: String, kind: Ledger.Kind)?
+  /// The post or comment that the row creates.
+  private(set) var own: AppID?
   /// The post or comment that the row is about.
-  private(set) var about: Reference?
+  private(set) var about: AppID?
   /// The id of a share that stands among the posts. Other rows mean the shared post with it.
-  private(set) var alias: String?
-  /// The app's id of the comment that it answers, if `about` is the post of the whole thread.
-  private(set) var parent: String?
-  private let row: Row
+  private(set) var alias: AppID?
+  let row: Row
   private let isJSON: Bool
+  /// The comment's `post_id`, or else the id in `about`.
+  private var hashedReference: String?
 
-  /// The names that apps have for our types. A plural means the same.
-  private static let types: [String: EventType] = {
-    var types: [String: EventType] = [
-      "user": .profile, "account": .profile, "person": .profile, "reply": .comment, "replies": .comment,
-      "status": .post,
-      "statuses": .post, "tweet": .post, "repost": .share, "follower": .follow, "following": .follow, "favorite": .like,
-      "favourite": .like,
-    ]
-    for type in EventType.allCases where type.isImported { types[type.rawValue] = type }
-    return types.merging(types.map { ($0.key + "s", $0.value) }) { first, _ in first }
-  }()
-
-  static func type(named name: String) -> EventType? { types[name] ?? types[name.lowercased()] }
-
-  init(_ row: Row, in file: ImportFile) throws(Mistake) {
+  init(_ row: Row, isJSON: Bool) throws(Mistake) {
     self.row = row
-    isJSON = file.isJSON
-    let given = file.columns.givenType
-    guard let named = row.type else {
-      throw Mistake(
-        row[.type].map {
-          "type: \(Mistake.quoted($0)) is none of user, post, comment, follow, like and the other events. To ignore it, use --type"
-        }
-          ?? "its type is unknown. Add a field “type”, or use --type")
-    }
-    if named == .profile, row[.type] == nil, given == nil,
-      [.text, .post, .target, .follower].contains(where: { row[$0] != nil })
-    {
-      throw Mistake("the file's name means users, but this looks like something else. Say what with --type")
-    }
-    if named == .profile, row[.target] ?? row[.follower] != nil,
-      [.name, .handle, .picture, .bio].allSatisfy({ row[$0] == nil })
-    {
-      throw Mistake(
-        "its type is user, but it only names two users. Say what it is with --type, such as block or follow")
-    }
-    if named == .post, row[.type] == nil, given == nil, let id = row[.id], row[.post] ?? id != id {
-      throw Mistake("the file's name means posts, but this has an id and another post_id. Say what it is with --type")
-    }
+    self.isJSON = isJSON
     // Many apps keep shares and replies among their posts. A share with content of its own is a post.
-    let isShare =
-      row[.shared] != nil
-      && (named == .share || named == .post && row[.text] == nil && ["[]", nil].contains(row[.attachments]))
-    type = isShare ? .share : named == .post && row[.parent] != nil ? .comment : named
+    let hasContent = row[.text] != nil || !["[]", nil].contains(row[.attachments])
+    let isShare = row[.shared] != nil && !hasContent
+    type = isShare ? .share : row.type == .post && row[.parent] != nil ? .comment : row.type
     user = try Self.actor(of: row)
-    if isShare {
-      about = try Self.reference(.shared, .post, in: row)
-      if named == .post, let id = row[.id] { alias = try Self.id(id, "id") }
-      return
-    }
     own = try Self.ownID(of: row)
-    switch named {
-    case .post: if row[.parent] != nil { about = try Self.reference(.parent, .post, in: row) }
+    switch row.type {
+    case _ where isShare:
+      about = try Self.reference(.shared, .post, in: row)
+      alias = own
+      own = nil
+    case .post:
+      if row[.parent] != nil { about = try Self.reference(.parent, .post, in: row) }
     case .comment:
-      about = try row[.post] == nil ? Self.reference(.parent, .comment, in: row) : Self.reference(.post, .post, in: row)
-      if row[.post] != nil, let id = row[.parent] ?? parentInPath { parent = try Self.id(id, "parent_id") }
+      let thread = try row[.post] == nil ? nil : Self.reference(.post, .post, in: row)
+      hashedReference = thread?.id
+      about = try parentComment() ?? Self.reference(.post, .post, in: row)
     case .like, .unlike, .share, .unshare, .edit, .delete:
       // A like of a comment may also name the comment's post.
-      about =
-        try row[.comment] == nil ? Self.reference(.post, .post, in: row) : Self.reference(.comment, .comment, in: row)
+      let isOfComment = row[.comment] != nil
+      about = try Self.reference(isOfComment ? .comment : .post, isOfComment ? .comment : .post, in: row)
     default: break
     }
   }
 
   static func actor(of row: Row) throws(Mistake) -> UserID {
-    let isFollow = row.type == .follow || row.type == .unfollow
-    let actor = isFollow ? row[.follower] ?? row[.user] : row[.user] ?? row[.follower]
-    return try user(actor ?? (row.type == .profile ? row[.id] : nil) ?? row[.handle], "user_id")
+    try user(row.type == .profile ? row[.user] ?? row[.id] ?? row[.handle] : row[.user], .user)
   }
 
   /// The app's id of a row among the posts or comments.
-  static func ownID(of row: Row) throws(Mistake) -> (id: String, kind: Ledger.Kind)? {
-    if row.type == .post, let text = row[.id] ?? row[.post] { return (try id(text, "id"), .post) }
-    if row.type == .comment, let text = row[.id] ?? row[.comment] { return (try id(text, "id"), .comment) }
+  static func ownID(of row: Row) throws(Mistake) -> AppID? {
+    if row.type == .post, let text = row[.id] ?? row[.post] { return AppID(try id(text, .id), .post) }
+    if row.type == .comment, let text = row[.id] ?? row[.comment] { return AppID(try id(text, .id), .comment) }
     return nil
   }
 
-  /// Lemmy writes a comment's ancestors and its own id as `0.12.15`.
-  private var parentInPath: String? {
-    guard let steps = row[.path]?.split(separator: ".").map(String.init), steps.last == own?.id else { return nil }
-    return steps.dropLast().last.flatMap { $0 == "0" ? nil : $0 }
+  /// A path has a comment's ancestors and its own id, as in `0.12.15`.
+  private func parentComment() throws(Mistake) -> AppID? {
+    let ancestors = row[.path]?.split(separator: ".").dropLast().map(String.init)
+    guard let text = row[.parent] ?? ancestors?.last, text != "0" else { return nil }
+    let parent = AppID(try Self.id(text, .parent), .comment)
+    return parent == own ? nil : parent
   }
 
-  private static func reference(_ column: Column, _ kind: Ledger.Kind, in row: Row) throws(Mistake) -> Reference {
-    guard let text = row[column] else { throw Mistake("post_id: is missing") }
-    return (try id(text, column.names[0]), kind, column)
+  private static func reference(_ field: Field, _ kind: AppID.Kind, in row: Row) throws(Mistake) -> AppID {
+    guard let text = row[field] else { throw Mistake("\(field.title): is missing") }
+    return AppID(try id(text, field), kind)
   }
 
   /// Spreadsheets take ids for numbers, and change them.
-  private static func id(_ text: String, _ field: String) throws(Mistake) -> String {
-    let digits = text.utf8.prefix { (48...57).contains($0) }
-    guard !digits.isEmpty, digits.count < text.utf8.count else { return text }
-    let rest = text.utf8.dropFirst(digits.count)
-    if rest.count <= 3, ".,".utf8.contains(rest.first ?? 0), rest.count > 1, rest.dropFirst().allSatisfy({ $0 == 48 }) {
-      return String(decoding: digits, as: UTF8.self)
-    }
-    guard rest.allSatisfy({ (48...57).contains($0) || ".,' eE+".utf8.contains($0) || $0 >= 0x80 }),
+  private static func id(_ written: String, _ field: Field) throws(Mistake) -> String {
+    let text = written.withoutZeroFraction
+    let rest = text.utf8.drop(while: \.isDigit)
+    guard !rest.isEmpty, rest.allSatisfy({ $0.isDigit || ".,' eE+".utf8.contains($0) || $0 >= 0x80 }),
       text.wholeMatch(of: /\d([.,]\d+)?[eE]\+\d+|\d{1,3}([.,'\s’]\d{3})+([.,]00?)?/) != nil
     else { return text }
     throw Mistake(
-      "\(field): \(Mistake.quoted(text)) is a number that a spreadsheet has formatted. Export this column as text")
+      "\(field.title): \(text.quoted) is a number that a spreadsheet has formatted. Export this column as text")
   }
 
-  private static func user(_ text: String?, _ field: String) throws(Mistake) -> UserID {
-    guard let text else { throw Mistake("\(field): is missing") }
-    guard let user = UserID(try id(text, field)) else { throw Mistake("\(field): \(UserID.rule)") }
+  private static func user(_ text: String?, _ field: Field) throws(Mistake) -> UserID {
+    guard let text else { throw Mistake("\(field.title): is missing") }
+    guard let user = UserID(try id(text, field)) else { throw Mistake("\(field.title): \(UserID.rule)") }
     return user
   }
 
-  /// Beside a follower and without a target, the user is the one who is followed.
-  var target: String? { row[.target] ?? (row[.follower] == nil ? nil : row[.user]) }
-
-  var targetUser: UserID? { try? Self.user(target, "target_id") }
+  var target: UserID? { type.hasTarget ? try? Self.user(row[.target], .target) : nil }
 
   /// Nil unless it is a follow.
-  var followed: UserID? { type == .follow ? targetUser : nil }
-
-  /// The row's time as it is written.
-  static func time(of row: Row) -> String? {
-    guard let date = row[.date] else { return row[.time] }
-    guard let time = row[.time] else { return date }
-    return time.utf8.count <= 14 && time.contains(":") ? "\(date) \(time)" : time
-  }
+  var followed: UserID? { type == .follow ? target : nil }
 
   /// Without a time, a bond or a profile counts as older than everything else.
-  var needsTime: Bool { [.post, .comment, .share, .edit].contains(type) }
+  var needsTime: Bool { (type == .post || type == .comment || type == .share || type == .edit) && !hasEventID }
+
+  /// Whether it creates something that only its content and time can identify.
+  var isUnnamed: Bool { own == nil && type != .edit && needsTime }
+
+  /// Whether the row has one of our own ids, which has a time.
+  private var hasEventID: Bool { row[.id].flatMap { EventID($0) } != nil }
 
   /// The same row always gets the same id, so a second import changes nothing. `milliseconds` is nil without a time.
   func id(at milliseconds: Int64?) -> EventID {
     if let id = row[.id].flatMap({ EventID($0) }), id.milliseconds == milliseconds ?? id.milliseconds { return id }
     // Posts with one time are in the order of their numbers.
     guard let own, let number = UInt64(own.id) else {
-      let parts = [type.rawValue, user.description, own?.id, about?.id, target, own == nil ? hashedText : nil]
+      let text = own == nil ? hashedText : nil
+      let parts = [type.rawValue, user.description, own?.id, hashedReference ?? about?.id, row[.target], text]
       return Self.id(hashing: parts, at: milliseconds ?? 0)
     }
     let padding = UInt64(min(own.id.utf8.prefix { $0 == 48 }.count, 255))
@@ -182,12 +136,6 @@ struct Draft {
     return !isJSON && text.utf8.contains(0x0d) ? String(text.map { $0 == "\r\n" || $0 == "\r" ? "\n" : $0 }) : text
   }
 
-  /// Whether it creates something that only its content and time can identify.
-  var isUnnamed: Bool { own == nil && (type == .post || type == .comment || type == .share) && !hasEventID }
-
-  /// Whether the row has one of our own ids, which has a time.
-  var hasEventID: Bool { row[.id].flatMap { EventID($0) } != nil }
-
   /// `post` is what `about` stands for.
   func event(_ id: EventID, about post: PostID?) throws(Mistake) -> Event {
     var event = Event.imported(id, user, try action(about: post))
@@ -216,7 +164,7 @@ struct Draft {
       return .profile(parts.compactMapValues { $0 })
     default: break
     }
-    let target = try Self.user(target, "target_id")
+    let target = try Self.user(row[.target], .target)
     return switch type {
     case .follow: .follow(target)
     case .unfollow: .unfollow(target)
@@ -226,5 +174,20 @@ struct Draft {
     case .unblock: .unblock(target)
     default: throw Mistake("type: \(type.rawValue) cannot be imported")
     }
+  }
+}
+
+extension Event {
+  static func imported(_ id: EventID, _ user: UserID, _ action: Action) -> Event {
+    var event = Event(id: id, user: user, action)
+    event.isImported = true
+    return event
+  }
+}
+
+extension EventID {
+  /// The id of the event that undoes this one.
+  func opposite(at milliseconds: Int64) -> EventID {
+    EventID(milliseconds: milliseconds, random: (bits.high, ~bits.low))
   }
 }

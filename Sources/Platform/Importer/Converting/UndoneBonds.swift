@@ -11,14 +11,14 @@ final class UndoneBonds {
     try file.run("CREATE TEMP TABLE undone(bond TEXT PRIMARY KEY, event TEXT, time INTEGER) WITHOUT ROWID")
   }
 
-  /// Returns false if the event ends no bond.
-  func add(_ event: Event) throws -> Bool {
-    guard let (bond, _) = Bond.of(event) else { return false }
+  /// Ends the bond that an event has begun. With that event's time, it undoes nothing that the user has done since.
+  func add(_ action: Event.Action, by user: UserID, undoing id: EventID) throws {
+    let event = Event.imported(id.opposite(at: id.milliseconds), user, action)
+    guard let (bond, _) = Bond.of(event) else { return }
     isEmpty = false
     try file.run(
       "INSERT INTO undone VALUES (?1, ?2, ?3) ON CONFLICT DO UPDATE SET event = ?2, time = ?3 WHERE time < ?3",
       Self.key(bond), String(decoding: event.json, as: UTF8.self), number: event.id.milliseconds)
-    return true
   }
 
   func noteLiving(_ event: Event) throws {

@@ -1,4 +1,5 @@
 import Database
+import Social
 
 /// The rows whose post has not been imported yet. They wait on disk.
 ///
@@ -10,17 +11,18 @@ final class WaitingRows {
   init(_ file: LedgerFile) throws {
     self.file = file
     for table: StaticString in [
-      "CREATE TEMP TABLE waiting(awaited TEXT, file INTEGER, line INTEGER, fields BLOB)",
+      "CREATE TEMP TABLE waiting(awaited TEXT, file INTEGER, line INTEGER, type TEXT, fields BLOB)",
       "CREATE TEMP TABLE due(number INTEGER PRIMARY KEY)",
     ] { try file.run(table) }
   }
 
-  func add(_ row: Row, file number: Int, line: Int, awaiting appID: String) throws {
-    let insert = try file.statement("INSERT INTO waiting VALUES (?, ?, ?, ?)")
+  func add(_ row: Row, file number: Int, awaiting appID: String) throws {
+    let insert = try file.statement("INSERT INTO waiting VALUES (?, ?, ?, ?, ?)")
     insert.bind(1, appID)
     insert.bind(2, Int64(number))
-    insert.bind(3, Int64(line))
-    row.bytes.withUnsafeBytes { insert.bind(4, $0) }
+    insert.bind(3, Int64(row.line))
+    insert.bind(4, row.type.rawValue)
+    row.bytes.withUnsafeBytes { insert.bind(5, $0) }
     try insert.run()
   }
 
@@ -37,15 +39,19 @@ final class WaitingRows {
   }
 
   /// Removes and returns some of the rows that were woken.
-  func takeDue() throws -> [(file: Int, line: Int, row: Row)] {
+  func takeDue() throws -> [(file: Int, row: Row)] {
     let select = try file.statement(
-      "SELECT number, file, line, fields FROM due CROSS JOIN waiting ON waiting.rowid = number ORDER BY number LIMIT 2000"
-    )
-    var rows: [(file: Int, line: Int, row: Row)] = []
+      """
+      SELECT number, file, line, type, fields FROM due CROSS JOIN waiting ON waiting.rowid = number
+      ORDER BY number LIMIT 2000
+      """)
+    var rows: [(file: Int, row: Row)] = []
     var last: Int64 = 0
     try select.eachRow {
       last = select.integer(0)
-      rows.append((Int(select.integer(1)), Int(select.integer(2)), select.withBytes(3, Row.init)))
+      guard let type = EventType(rawValue: select.text(3)) else { return }
+      let row = select.withBytes(4) { Row(type, line: Int(select.integer(2)), bytes: $0) }
+      rows.append((Int(select.integer(1)), row))
     }
     try file.run("DELETE FROM waiting WHERE rowid IN (SELECT number FROM due WHERE number <= ?)", number: last)
     try file.run("DELETE FROM due WHERE number <= ?", number: last)

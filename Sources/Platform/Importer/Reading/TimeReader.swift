@@ -1,154 +1,148 @@
+import CStrptime
 import ICU
+import Libc
 
-/// Which number comes first in a date such as 03/04/2021.
-public enum DateOrder: String, CaseIterable, Sendable {
-  case dayFirst = "dmy"
-  case monthFirst = "mdy"
+/// What the user has stated about the spelling of times.
+package struct TimeSettings: Sendable {
+  /// Which number comes first in a date such as 03/04/2021.
+  package enum Order: String, CaseIterable, Sendable {
+    case dayFirst = "dmy"
+    case monthFirst = "mdy"
+  }
+
+  package var order: Order?
+  /// A format of `strptime`, which is tried first.
+  package var format: String?
+  /// The language of month names, if it is not English.
+  package var language: String?
+  /// The zone of times that name none.
+  package var zone = "UTC"
 }
 
-/// Reads the times of one file, in the spellings of databases, spreadsheets and programming languages.
+/// Reads times with `strptime`, in the spellings of databases, spreadsheets and programming languages.
 struct TimeReader {
-  enum Fault: Error, Equatable {
-    case unreadable
-    /// Day and month could be either way round.
+  enum Reading: Equatable {
+    /// Unix milliseconds, and the order of day and month if only one is possible.
+    case time(Int64, shows: TimeSettings.Order? = nil)
     case ambiguous
+    case unreadable
   }
 
-  private enum Token: Equatable {
-    case number(Int64, digits: Int)
-    case word(String)
-    case sign(UInt8)
-  }
-
-  /// Korean, Chinese and Japanese put these before the time.
-  private static let halves = ["오전": " am", "오후": " pm", "上午": " am", "下午": " pm", "午前": " am", "午後": " pm"]
-  /// Signs that follow the numbers of a date, and of a time.
-  private static let (dateSigns, clockSigns) = (Set("年月日号秒년월일초гà"), Set("時时分시분"))
-  private static let fillers: Set = [
-    "mon", "tue", "wed", "thu", "fri", "sat", "sun", "t", "at", "st", "nd", "rd", "th",
+  private static let wholeFormats = ["%a %b %d %T %z %Y", "%a %b %d %T %Y"]
+  private static let dates = [
+    "%Y-%m-%d", "%Y/%m/%d", "%Y.%m.%d", "%d.%m.%Y", "%d.%m.%y", "%d %b %Y", "%d. %b %Y", "%d-%b-%Y", "%d-%b-%y",
+    "%b %d, %Y", "%b. %d, %Y", "%b %d %Y", "%a, %d %b %Y", "%a %b %d %Y", "%a, %b %d, %Y", "%Y年%m月%d日", "%Y년 %m월 %d일",
   ]
+  private static let dayFirstDates = ["%d/%m/%Y", "%d/%m/%y", "%d-%m-%Y"]
+  private static let monthFirstDates = ["%m/%d/%Y", "%m/%d/%y", "%m-%d-%Y"]
+  private static let clocks = ["%I:%M:%S %p", "%H:%M:%S", "%I:%M %p", "%H:%M"]
+  private static let months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
 
-  /// Hours from UTC. Names with several meanings, such as CST and IST, are missing.
-  private static let zones: [String: Int64] = [
-    "z": 0, "utc": 0, "gmt": 0, "est": -5, "edt": -4, "mst": -7, "mdt": -6, "pst": -8, "pdt": -7, "cet": 1, "cest": 2,
-    "eet": 2, "eest": 3, "jst": 9, "kst": 9,
-  ]
+  var order: TimeSettings.Order?
+  private let statedFormat: String?
+  private let calendar: ZoneCalendar
+  private let isUTC: Bool
+  private var englishMonths: [String: String] = [:]
 
-  private let local: ZoneCalendar
-  private let utc: ZoneCalendar
-  private var order: DateOrder?
-  /// The orders that dates with a day above 12 have shown.
-  private var shown: Set<DateOrder> = []
-
-  /// `zone` is for times that name none. Nil if there is no such zone.
-  init?(zone: String, order: DateOrder?) {
-    guard let local = ZoneCalendar(zone: zone), let utc = ZoneCalendar(zone: "UTC") else { return nil }
-    self.local = local
-    self.utc = utc
-    self.order = order
+  init(_ settings: TimeSettings) throws {
+    guard let calendar = ZoneCalendar(zone: settings.zone) else {
+      throw ImportFailure("there is no time zone \(settings.zone.quoted). Use a name such as Europe/Berlin")
+    }
+    self.calendar = calendar
+    isUTC = settings.zone == "UTC"
+    order = settings.order
+    statedFormat = settings.format
+    for (name, month) in settings.language.map({ ZoneCalendar.monthNames(in: $0) }) ?? [] {
+      englishMonths[name.lowercased().filter(\.isLetter)] = Self.months[month - 1]
+    }
   }
 
-  /// Call it after the whole file was read. If its dates have shown one order, that now holds for the others.
-  mutating func settleOrder() { if order == nil, shown.count == 1 { order = shown.first } }
-
-  /// Unix milliseconds.
-  mutating func milliseconds(_ text: String) throws(Fault) -> Int64 {
-    do throws(Fault) { return try read(text) } catch {
-      guard error == .unreadable else { throw error }
+  func read(_ written: String) -> Reading {
+    if statedFormat == nil, let time = counted(written) { return .time(time) }
+    let text = Scanner(inEnglish(written))
+    if let statedFormat, let time = whole(text, [statedFormat]) ?? counted(written) { return .time(time) }
+    let isCompact = [8, 14].contains(written.utf8.prefix(while: \.isDigit).count)
+    if let time = pieced(text, isCompact ? ["%Y%m%d"] : Self.dates) ?? whole(text, Self.wholeFormats) {
+      return .time(time)
     }
-    // Oracle writes `02.30.00.000000 PM`, and Django `2 p.m.` and `noon`.
-    let usual = text.replacing(/\b(midnight|noon)$/) { $0.1 == "noon" ? "12:00" : "0:00" }
-      .replacing(/(\d,? \d\d?)\.(\d\d)\.(\d\d)/) { "\($0.1):\($0.2):\($0.3)" }
-      .replacing(/(\s\d\d?)\s?([apAP]\.?[mM])/) { "\($0.1):00 \($0.2)" }
-    do throws(Fault) { return try read(usual) } catch {
-      guard error == .unreadable else { throw error }
+    let dayFirst = order == .monthFirst ? nil : pieced(text, Self.dayFirstDates)
+    let monthFirst = order == .dayFirst ? nil : pieced(text, Self.monthFirstDates)
+    return switch (dayFirst, monthFirst) {
+    case (let one?, let other?): one == other ? .time(one) : .ambiguous
+    case (let time?, nil): .time(time, shows: .dayFirst)
+    case (nil, let time?): .time(time, shows: .monthFirst)
+    case (nil, nil): .unreadable
     }
-    return try read(MonthNames.inEnglish(usual))
   }
 
-  private mutating func read(_ text: String) throws(Fault) -> Int64 {
-    // JavaScript and Java add the name of the zone in brackets.
-    let end = text.utf8.dropFirst().firstIndex { $0 == UInt8(ascii: "(") || $0 == UInt8(ascii: "[") } ?? text.endIndex
-    var tokens = try Self.tokens(Self.inASCII(String(text[..<end])))
-    if let time = counted(tokens) { return time }
-    tokens = Self.spreading(tokens)
-    let clock = try Self.takeClock(&tokens)
-    var numbers: [(value: Int64, digits: Int)] = []
-    var month: Int64?
-    var offset = clock.offset
-    for token in tokens {
-      switch token {
-      case .number(let value, let digits): numbers.append((value, digits))
-      case .word("z"), .word("utc"), .word("gmt"): offset = offset ?? 0
-      case .word(let word):
-        if Self.fillers.contains(String(word.prefix(3))) { continue }
-        guard month == nil, word.count > 2, let index = MonthNames.english.firstIndex(where: { $0.hasPrefix(word) })
-        else {
-          throw .unreadable
-        }
-        month = Int64(index + 1)
-      case .sign: break
-      }
-    }
-    if ["(UTC)", "(GMT)"].contains(text[end...]) { offset = offset ?? 0 }
-    guard offset != nil || end == text.endIndex else { throw .unreadable }
-    // The year of 21-03-05 may be at either end.
-    if order == nil, month == nil, numbers.count == 3, (13...99).contains(numbers[0].value), numbers[2].digits <= 2,
-      tokens[1] == .sign(UInt8(ascii: "-"))
-    {
-      throw .ambiguous
-    }
-    let date = try date(numbers, month: month, hasDots: tokens.contains(.sign(UInt8(ascii: "."))))
-    return try time(date, clock.milliseconds, offset: offset)
+  static func inUTC(_ milliseconds: Int64) -> String {
+    var seconds = time_t(milliseconds / 1000)
+    var parts = tm()
+    var text = [UInt8](repeating: 0, count: 32)
+    gmtime_r(&seconds, &parts)
+    let count = strftime(&text, text.count, "%Y-%m-%d %H:%M:%S UTC", &parts)
+    return String(decoding: text[..<count], as: UTF8.self)
   }
 
-  private func time(_ date: (year: Int64, month: Int64, day: Int64), _ clock: Int64, offset: Int64?) throws(Fault)
-    -> Int64
-  {
-    let isLeap = date.year % 4 == 0 && (date.year % 100 != 0 || date.year % 400 == 0)
-    let days: Int64 = date.month == 2 ? (isLeap ? 29 : 28) : [4, 6, 9, 11].contains(date.month) ? 30 : 31
-    guard (1900...9999).contains(date.year), (1...12).contains(date.month), (1...days).contains(date.day) else {
-      throw .unreadable
+  private func inEnglish(_ text: String) -> String {
+    if englishMonths.isEmpty, text.utf8.allSatisfy({ $0 < 0x80 }) { return text }
+    let spaced = String(text.map { $0.isWhitespace ? " " : $0 })
+    return spaced.replacing(/(\p{L}+)\.?/) { englishMonths[$0.1.lowercased()] ?? String($0.0) }
+  }
+
+  private func whole(_ text: Scanner, _ formats: [String]) -> Int64? {
+    var text = text
+    return text.takeDate(formats) && text.rest.isEmpty ? milliseconds(text.parts) : nil
+  }
+
+  /// A date, and then perhaps a time of day and an offset.
+  private func pieced(_ text: Scanner, _ dates: [String]) -> Int64? {
+    var text = text
+    guard text.takeDate(dates) else { return nil }
+    if text.rest.isEmpty { return milliseconds(text.parts) }
+    text.take(["T", ", ", " at ", " - "])
+    let clocks = text.rest.contains(UInt8(ascii: ":")) ? Self.clocks : ["%H%M%S"]
+    guard text.take(clocks) else { return nil }
+    let fraction = text.takeFraction()
+    if !text.rest.isEmpty {
+      if text.take([" UTC", " GMT", " (UTC)"]) { text.parts.tm_gmtoff = 0 }
+      text.take([" %z"])
     }
-    let seconds = Int32(clock / 1000)
-    let time = (offset == nil ? local : utc).milliseconds(
-      year: Int32(date.year), month: Int32(date.month), day: Int32(date.day), hour: seconds / 3600,
-      minute: seconds / 60 % 60, second: seconds % 60)
-    return time + clock % 1000 - (offset ?? 0)
-  }
-
-  private mutating func date(_ numbers: [(value: Int64, digits: Int)], month: Int64?, hasDots: Bool) throws(Fault)
-    -> (year: Int64, month: Int64, day: Int64)
-  {
-    guard numbers.count == (month == nil ? 3 : 2), let last = numbers.last else { throw .unreadable }
-    if numbers[0].digits == 4 { return (numbers[0].value, month ?? numbers[1].value, last.value) }
-    let year = last.digits > 2 ? last.value : last.value + (last.value < 70 ? 2000 : 1900)
-    let first = numbers[0].value
-    let second = numbers[1].value
-    if let month { return (year, month, first) }
-    let own: DateOrder? = first > 12 ? .dayFirst : second > 12 ? .monthFirst : nil
-    if let own, min(first, second) <= 12 { shown.insert(own) }
-    guard let order = order ?? own ?? (hasDots || first == second ? .dayFirst : nil) else { throw .ambiguous }
-    return order == .dayFirst ? (year, second, first) : (year, first, second)
-  }
-
-  // MARK: - Parts
-
-  /// A single number: seconds or a part of them since 1970, or the days that spreadsheets count from 1900.
-  private func counted(_ tokens: [Token]) -> Int64? {
-    guard case .number(let whole, let digits) = tokens.first else { return nil }
-    var fraction = 0.0
-    if tokens.count == 3, tokens[1] == .sign(0x2e) || tokens[1] == .sign(0x2c),
-      case .number(let part, let count) = tokens[2]
-    {
-      fraction = (0..<count).reduce(Double(part)) { value, _ in value / 10 }
-    } else if tokens.count != 1 {
+    guard text.rest.isEmpty || text.parts.tm_gmtoff != Scanner.noOffset && Self.isZoneName(text.rest) else {
       return nil
     }
-    switch digits {
+    return milliseconds(text.parts).map { $0 + fraction }
+  }
+
+  /// Go, Java and JavaScript write the zone's name after its offset.
+  private static func isZoneName(_ rest: ArraySlice<UInt8>) -> Bool {
+    String(decoding: rest, as: UTF8.self).wholeMatch(of: /\s*([A-Z]{3,5}|\(.+\)|\[.+\])/) != nil
+  }
+
+  /// Nil for a day that the month does not have.
+  private func milliseconds(_ parts: tm) -> Int64? {
+    var normalized = parts
+    let seconds = Int64(timegm(&normalized))
+    guard normalized.tm_mon == parts.tm_mon else { return nil }
+    if parts.tm_gmtoff != Scanner.noOffset { return (seconds - Int64(parts.tm_gmtoff)) * 1000 }
+    if isUTC { return seconds * 1000 }
+    return calendar.milliseconds(
+      year: parts.tm_year + 1900, month: parts.tm_mon + 1, day: parts.tm_mday, hour: parts.tm_hour,
+      minute: parts.tm_min, second: parts.tm_sec)
+  }
+
+  /// A single number: seconds or a part of them since 1970, or the days that spreadsheets count from 1900.
+  private func counted(_ text: String) -> Int64? {
+    let digits = text.utf8.prefix(while: \.isDigit)
+    let rest = text.utf8[digits.endIndex...]
+    guard rest.isEmpty || ".,".utf8.contains(rest.first ?? 0) && rest.dropFirst().allSatisfy(\.isDigit),
+      let whole = Int64(Substring(digits))
+    else { return nil }
+    let fraction = rest.isEmpty ? 0 : Double("0." + String(Substring(rest.dropFirst()))) ?? 0
+    switch digits.count {
     case 5:
       let seconds = Int32((fraction * 86_400).rounded())
-      return local.milliseconds(year: 1899, month: 12, day: 30 + Int32(whole), hour: 0, minute: 0, second: seconds)
+      return calendar.milliseconds(year: 1899, month: 12, day: 30 + Int32(whole), hour: 0, minute: 0, second: seconds)
     case 9, 10: return whole * 1000 + Int64((fraction * 1000).rounded())
     case 12, 13: return whole
     case 15, 16: return whole / 1000
@@ -158,102 +152,52 @@ struct TimeReader {
     default: return nil
     }
   }
+}
 
-  /// Unknown words may name a zone or the afternoon, so they are not skipped.
-  private static func inASCII(_ text: String) throws(Fault) -> String {
-    if text.utf8.allSatisfy({ $0 < 0x80 }) { return text }
-    let half = halves.first { text.firstRange(of: $0.key) != nil }
-    let whole = half.map { text.replacing($0.key, with: " ") + $0.value } ?? text
-    let plain = String(whole.map { dateSigns.contains($0) ? " " : clockSigns.contains($0) ? ":" : $0 })
-    let hasShortYear = text.firstIndex { "年년".contains($0) }.map { text[..<$0].count(where: \.isNumber) < 4 } ?? false
-    guard !hasShortYear, !plain.contains(where: { !$0.isASCII && ($0.isLetter || $0.isNumber) }) else {
-      throw .unreadable
-    }
-    return plain.replacing("−", with: "-")
+/// A position in a time's text, and the parts before it.
+private struct Scanner {
+  static let noOffset = Int.max
+
+  var parts = tm()
+  private let text: [CChar]
+  private let bytes: [UInt8]
+  private var position = 0
+
+  init(_ string: String) {
+    text = Array(string.utf8CString)
+    bytes = Array(string.utf8)
+    parts.tm_gmtoff = Self.noOffset
+    parts.tm_year = -1
   }
 
-  private static func tokens(_ text: String) throws(Fault) -> [Token] {
-    var tokens: [Token] = []
-    tokens.reserveCapacity(20)
-    var rest = text.utf8[...]
-    while let first = rest.first {
-      if (48...57).contains(first) {
-        var (value, digits): (Int64, Int) = (0, 0)
-        while let byte = rest.first, (48...57).contains(byte) {
-          guard value < .max / 10 - 1 else { throw .unreadable }
-          value = value * 10 + Int64(byte - 48)
-          digits = digits + 1
-          rest.removeFirst()
-        }
-        tokens.append(.number(value, digits: digits))
-      } else if (97...122).contains(first | 0x20) {
-        let word = rest.prefix { (97...122).contains($0 | 0x20) }
-        tokens.append(.word(String(decoding: word, as: UTF8.self).lowercased()))
-        rest = rest[word.endIndex...]
-      } else {
-        if first > 0x20, first < 0x80 { tokens.append(.sign(first)) }
-        rest.removeFirst()
+  var rest: ArraySlice<UInt8> { bytes[position...] }
+
+  /// `%Y` also accepts two digits, which may be a day.
+  mutating func takeDate(_ formats: [String]) -> Bool { take(formats) { $0.tm_year >= 0 } }
+
+  /// Moves past the first format that matches, and that does not end inside a number.
+  @discardableResult
+  mutating func take(_ formats: [String], where isValid: (tm) -> Bool = { _ in true }) -> Bool {
+    for format in formats {
+      var found = parts
+      let count = text.withUnsafeBufferPointer { text in
+        text.baseAddress.map { cstrptime($0 + position, format, &found) } ?? -1
       }
-    }
-    return tokens
-  }
-
-  /// Writes `20210305`, `20210305150405` and `20210305T150405` with separators.
-  private static func spreading(_ tokens: [Token]) -> [Token] {
-    guard case .number(let value, let digits) = tokens.first, digits == 8 || digits == 14 else { return tokens }
-    let date = digits == 8 ? value : value / 1_000_000
-    var rest = tokens.dropFirst().drop { $0 == .word("t") }
-    var clock: Int64? = digits == 14 ? value % 1_000_000 : nil
-    if case .number(let time, digits: 6) = rest.first { (clock, rest) = (time, rest.dropFirst()) }
-    func three(_ number: Int64, first: Int, _ sign: Unicode.Scalar) -> [Token] {
-      [
-        .number(number / 10_000, digits: first), .sign(UInt8(ascii: sign)), .number(number / 100 % 100, digits: 2),
-        .sign(UInt8(ascii: sign)), .number(number % 100, digits: 2),
-      ]
-    }
-    return three(date, first: 4, "-") + (clock.map { three($0, first: 2, ":") } ?? []) + rest
-  }
-
-  /// Removes the time of day, and the offset from UTC that follows it. Both are in milliseconds.
-  private static func takeClock(_ tokens: inout [Token]) throws(Fault) -> (milliseconds: Int64, offset: Int64?) {
-    guard let colon = tokens.firstIndex(of: .sign(UInt8(ascii: ":"))) else { return (0, nil) }
-    guard colon > 0, case .number(var hour, _) = tokens[colon - 1], !tokens[..<colon].contains(.sign(UInt8(ascii: "+")))
-    else { throw .unreadable }
-    var rest = tokens[colon...]
-    func number(after sign: Unicode.Scalar) -> (value: Int64, digits: Int)? {
-      guard rest.first == .sign(UInt8(ascii: sign)), case .number(let value, let digits) = rest.dropFirst().first else {
-        return nil
-      }
-      rest = rest.dropFirst(2)
-      return (value, digits)
-    }
-    func word(_ text: String) -> Bool { rest.first == .word(text) && rest.popFirst() != nil }
-    guard let minute = number(after: ":")?.value else { throw .unreadable }
-    let second = number(after: ":")?.value
-    var (fraction, digits) = second == nil ? (0, 3) : number(after: ".") ?? number(after: ",") ?? (0, 3)
-    while digits != 3 { (fraction, digits) = digits > 3 ? (fraction / 10, digits - 1) : (fraction * 10, digits + 1) }
-    guard hour < 24, minute < 60, second ?? 0 <= 60 else { throw .unreadable }
-    func half(_ letter: String) -> Bool {
-      guard rest.starts(with: [.word(letter), .sign(0x2e), .word("m")]) else { return word(letter + "m") }
-      rest = rest.dropFirst(3).drop { $0 == .sign(0x2e) }
+      guard count > 0, isValid(found) else { continue }
+      let splitsNumber = rest.dropFirst(count - 1).prefix(2).count(where: \.isDigit) == 2
+      guard !splitsNumber || format == "%Y%m%d" else { continue }
+      parts = found
+      position += count
       return true
     }
-    rest = rest.drop { $0 == .sign(UInt8(ascii: ":")) }
-    if half("p") { hour = hour % 12 + 12 } else if half("a") { hour %= 12 }
-    var offset: Int64?
-    if case .word(let name) = rest.first, let hours = zones[name] {
-      offset = hours * 3_600_000
-      rest = rest.dropFirst()
-    }
-    let direction: Int64 = rest.first == .sign(UInt8(ascii: "-")) ? -1 : 1
-    if let (value, digits) = number(after: "+") ?? number(after: "-") {
-      let (hours, minutes) = digits > 2 ? (value / 100, value % 100) : (value, number(after: ":")?.value ?? 0)
-      guard hours <= 18, minutes < 60 else { throw .unreadable }
-      offset = direction * (hours * 60 + minutes) * 60_000
-      // Go adds the name of the zone.
-      if rest.count == 1, case .word(let name) = rest.first, name.count > 2 { rest.removeFirst() }
-    }
-    tokens.removeSubrange(colon - 1..<rest.startIndex)
-    return (((hour * 60 + minute) * 60 + (second ?? 0)) * 1000 + fraction, offset)
+    return false
+  }
+
+  /// The milliseconds after a decimal point.
+  mutating func takeFraction() -> Int64 {
+    let digits = rest.dropFirst().prefix(while: \.isDigit)
+    guard !digits.isEmpty, ".,".utf8.contains(bytes[position]) else { return 0 }
+    position = digits.endIndex
+    return (digits + [48, 48]).prefix(3).reduce(0) { 10 * $0 + Int64($1 - 48) }
   }
 }

@@ -6,8 +6,6 @@ final class ImportInput {
   let name: String
   /// What is appended later has not been looked at, and is not read.
   private(set) var size = 0
-  /// Unix milliseconds. Nil for a pipe.
-  private(set) var modified: Int64?
   private var descriptor: Int32
 
   private static let pieceBytes = 256 << 10
@@ -21,14 +19,6 @@ final class ImportInput {
     var status = stat()
     guard descriptor >= 0, fstat(descriptor, &status) == 0 else { throw failure }
     let isFile = status.st_mode & S_IFMT == S_IFREG && lseek(descriptor, 0, SEEK_CUR) == 0
-    if isFile {
-      #if os(Linux)
-        let time = status.st_mtim
-      #else
-        let time = status.st_mtimespec
-      #endif
-      modified = Int64(time.tv_sec) &* 1000 &+ Int64(time.tv_nsec) / 1_000_000
-    }
     if isFile, encoding == nil {
       size = Int(status.st_size)
     } else {

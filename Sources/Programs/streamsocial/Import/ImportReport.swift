@@ -1,7 +1,6 @@
 import CommandLineTool
 import Importer
 import JSON
-import Libc
 import Primitives
 import Social
 
@@ -10,6 +9,7 @@ final class ImportReport {
   /// The JSON output has only the first rejections. Standard error has all.
   private static let listedCount = 1000
   private static let samplesOfEachType = 3
+  private static let namedAccounts = 10
 
   private var types: [EventType: Int] = [:]
   private(set) var events = 0
@@ -17,21 +17,31 @@ final class ImportReport {
   private var hidden = 0
   private var outdated = 0
   private var listed: [HistoryImport.Rejection] = []
-  private var samples: [Event] = []
+  /// The first posts and comments that everybody may read.
+  private var samples: [HistoryImport.Item] = []
+  /// The first accounts that are locked, suspended or deleted.
+  private var restricted: [EventType: [UserID]] = [:]
   private var line = ProgressLine()
   private var printedAt = ContinuousClock.now
 
   func add(_ output: HistoryImport.Output) {
     for rejection in output.rejections { say("\(rejection.file): line \(rejection.line): \(rejection.reason)") }
-    for note in output.notes { say(note) }
     events += output.events.count
     rejected += output.rejections.count
-    hidden += output.rejections.count(where: \.isHidden)
+    hidden += output.hidden
     outdated += output.outdated
     listed += output.rejections.prefix(Self.listedCount - listed.count)
-    for (event, _) in output.events {
-      types[event.type, default: 0] += 1
-      if event.writing != nil, types[event.type, default: 0] <= Self.samplesOfEachType { samples.append(event) }
+    for item in output.events {
+      let type = item.event.type
+      types[type, default: 0] += 1
+      if type == .post || type == .comment, !item.isPrivate,
+        samples.count(where: { $0.event.type == type }) < Self.samplesOfEachType
+      {
+        samples.append(item)
+      }
+      if type == .lock || type == .suspend || type == .accountDeleted, types[type, default: 0] <= Self.namedAccounts {
+        restricted[type, default: []].append(item.event.user)
+      }
     }
   }
 
@@ -69,33 +79,40 @@ final class ImportReport {
       lines.append(
         "Events left out, because their account or post was deleted on the platform: \(Text.grouped(outdated)).")
     }
-    if rejected > hidden {
-      lines.append(
-        "Lines rejected: \(Text.grouped(rejected - hidden)). Correct them and import again; nothing counts twice.")
+    if rejected > 0 {
+      lines.append("Lines rejected: \(Text.grouped(rejected)). Correct them and import again; nothing counts twice.")
     }
     return lines
   }
 
-  var sampleLines: [String] {
-    samples.map { event in
-      let text = event.writing?.text ?? ""
-      let shown = (String(text.prefix(100)) + (text.count > 100 ? "…" : "")).json.text()
-      return "  \(Self.inUTC(event.id.milliseconds))  \(event.type.rawValue) by \(event.user): \(shown)"
+  /// What a dry run shows of the result.
+  var previewLines: [String] {
+    var lines = ["Accounts that become private: \(accounts(.lock))"]
+    if types[.suspend] != nil { lines.append("Accounts that are suspended: \(accounts(.suspend))") }
+    if types[.accountDeleted] != nil { lines.append("Accounts that are deleted: \(accounts(.accountDeleted))") }
+    if let count = types[.delete] { lines.append("Posts that are deleted: \(Text.grouped(count))") }
+    if !samples.isEmpty {
+      lines.append("A stranger would see these, among others. Check the times, which a later import cannot change:")
     }
+    for sample in samples {
+      let text = sample.event.writing?.text ?? ""
+      let shown = (String(text.prefix(100)) + (text.count > 100 ? "…" : "")).json.text()
+      lines.append("  \(sample.timeInUTC)  \(sample.event.type.rawValue) by \(sample.event.user): \(shown)")
+    }
+    return lines + [""]
   }
 
-  private static func inUTC(_ milliseconds: Int64) -> String {
-    var (seconds, parts) = (time_t(milliseconds / 1000), tm())
-    var text = [CChar](repeating: 0, count: 32)
-    gmtime_r(&seconds, &parts)
-    strftime(&text, text.count, "%Y-%m-%d %H:%M:%S UTC", &parts)
-    return String(nullTerminated: text)
+  /// `2 (ids: 7, 9)`.
+  private func accounts(_ type: EventType) -> String {
+    guard let count = types[type], let users = restricted[type] else { return "none" }
+    let names = users.map(\.description) + (count > users.count ? ["…"] : [])
+    return "\(Text.grouped(count)) (ids: \(names.joined(separator: ", ")))"
   }
 
   /// `run` is nil if nothing was stored.
   func json(_ plan: ImportPlan, _ run: ImportRun?) -> JSON {
     let rejections: [JSON] = listed.map { ["file": $0.file.json, "line": $0.line.json, "reason": $0.reason.json] }
-    let shown: [JSON] = samples.map { event in
+    let shown: [JSON] = samples.map(\.event).map { event in
       let text = event.writing?.text ?? ""
       return [
         "type": event.type.rawValue.json, "user_id": event.user.json, "time": event.id.milliseconds.json,
@@ -108,45 +125,8 @@ final class ImportReport {
       "timelines_lack": lack.json, "rejected": rejected.json, "hidden": hidden.json, "rejections": .array(rejections),
       "files": .array(plan.files.map(\.json)), "questions": .array(plan.questions.map(\.json)),
       "notes": plan.notes.json, "already_deleted": outdated.json, "kept_hidden": plan.keptHidden.json,
-      "samples": .array(shown),
+      "samples": .array(shown), "private_accounts": .array((restricted[.lock] ?? []).map(\.json)),
+      "already_stored": plan.isAlreadyStored.json,
     ]
-  }
-}
-
-extension ImportPlan.File {
-  var lines: [String] {
-    let counts = rows.map { "\($0.type): \(Text.grouped($0.count))" }.joined(separator: ", ")
-    let width = min(40, columns.map(\.name.count).max() ?? 0)
-    let uses = columns.map { name, use in
-      "  \(name)\(String(repeating: " ", count: max(0, width - name.count)))  \(use ?? "not imported")"
-    }
-    return ["\(name), read as \(format) (\(counts.isEmpty ? "no rows of a known type" : counts))"] + uses
-  }
-
-  var json: JSON {
-    [
-      "file": name.json, "format": format.json, "rows": .object(rows.map { ($0.type, $0.count.json) }),
-      "columns": .object(columns.map { ($0.name, $0.use.json) }),
-    ]
-  }
-}
-
-extension ImportPlan.Question {
-  var lines: [String] {
-    ["\(file): \(text)"]
-      + answers.map { "  If \($0.meaning), add: --\($0.option)" + ($0.value.isEmpty ? "" : " \($0.pastedValue)") }
-  }
-
-  var json: JSON {
-    let options: [JSON] = answers.map {
-      ["option": "--\($0.option)".json, "value": $0.value.json, "meaning": $0.meaning.json]
-    }
-    return ["file": file.json, "question": text.json, "answers": .array(options)]
-  }
-}
-
-extension ImportPlan.Answer {
-  fileprivate var pastedValue: String {
-    value.split(separator: "=", omittingEmptySubsequences: false).map { Shell.word(String($0)) }.joined(separator: "=")
   }
 }

@@ -35,17 +35,18 @@ struct ImportRun {
 
   mutating func take(_ output: HistoryImport.Output) async throws {
     report.add(output)
-    for (event, value) in output.events {
-      let route = event.route(counts)
-      records.append(TopicWriter.Record(partition: route.partition, key: route.key, value: value))
+    for item in output.events {
+      let route = item.event.route(counts)
+      records.append(TopicWriter.Record(partition: route.partition, key: route.key, value: item.value))
     }
     guard records.count >= Self.batchCount else { return }
     try await flush()
     try await waitForSearch(lacking: Self.longestLead)
   }
 
-  mutating func finish() async throws {
+  mutating func finish(_ history: HistoryImport) async throws {
     try await flush()
+    try history.noteStored()
     isSearchable = try await waitForSearch()
     try await waitForTimelines()
   }

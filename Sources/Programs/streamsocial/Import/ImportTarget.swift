@@ -59,14 +59,12 @@ final class ImportTarget: Sendable {
       }
     }
     state.eachImportedPost = { [self] take in attempt { try reader.eachImportedPost(take) } }
-    state.eachImportedUser = { [self] take in attempt { try reader.eachImportedUser(take) } }
     state.eachRuling = { [self] take in attempt { try reader.eachImportedRuling(take) } }
     state.eachLock = { [self] take in attempt { try reader.eachLock(take) } }
     state.eachAcceptance = { [self] take in
       needsAcceptances.withLock { $0 = true }
       attempt { try reader.eachAcceptance(take) }
     }
-    state.isActive = { [self] user in try ask { try reader.isActive(user) } ?? false }
     state.isUnlockedByOwner = { [self] user in try ask { try reader.isUnlockedByOwner(user) } ?? false }
     state.contents = { [self] posts in try ask { try reader.contents(of: posts) } ?? [:] }
     state.hasSimulatedUsers = { [self] in hasSimulatedUsers() }
