@@ -93,7 +93,7 @@ def with_more_posts(options: argparse.Namespace, report: Report) -> None:
                         "created_at": 1_600_000_000 + number,
                     }
                     print(json.dumps(row | {"text": text}), file=out)
-            machine.ok("import", file, "--all-public", "-b", machine.brokers)
+            machine.ok("import", file, "--all-public", "--as-of", "now", "-b", machine.brokers)
             machine.wait_until_current()
             figures.append(read_milliseconds(machine, ["w1x", "w30x", "w300x", "w3x w50x", "nothing"]))
     column = f"{partitions} partitions"

@@ -34,7 +34,7 @@ def load(cluster: Cluster, rows: Iterable[dict[str, object]], *options: str) -> 
     path = cluster.directory.with_name("history.jsonl")
     with path.open("w") as file:
         file.writelines(json.dumps(row) + "\n" for row in rows)
-    operate(cluster, "import", path, "--all-public", *options)
+    operate(cluster, "import", path, "--all-public", "--as-of", "now", *options)
 
 
 @contextlib.contextmanager

@@ -186,8 +186,11 @@ def as_lines(rows: Iterable[object]) -> bytes:
 
 
 def import_rows(build: Build, rows: Iterable[object]) -> None:
-    statement = if_supported(build.programs / "streamsocial", "--all-public", command="import")
-    build.run("import", "-", *statement, "--data-dir", build.directory, given=as_lines(rows))
+    program = build.programs / "streamsocial"
+    statements = if_supported(program, "--all-public", command="import")
+    if if_supported(program, "--as-of", command="import"):
+        statements += ["--as-of", "now"]
+    build.run("import", "-", *statements, "--data-dir", build.directory, given=as_lines(rows))
 
 
 def import_more(build: Build) -> None:
@@ -199,6 +202,8 @@ def import_more(build: Build) -> None:
     before = post()
     import_rows(build, [{"type": "like", "user_id": "edsger", "post_id": "p1", "created_at": 1_600_000_400}])
     import_rows(build, PAST)
+    again = build.run("import", "-", "--all-public", "--data-dir", build.directory, "-o", "json", given=as_lines(PAST))
+    assert json.loads(again)["stored"] == 0
     wait_for(lambda: post() != before, "the new like counts")
     assert post() == before | {"likes": before["likes"] + 1}, (before, post())
     assert len(answer(build.gateway_port, "/v1/users/grace/posts")["posts"]) == 1

@@ -161,7 +161,8 @@ def test_deleted_words_leave_every_file_and_all_answers_stay(start_cluster):
 
     # The import leaves a deleted account out. A replay brings a text back, which the second erasure must remove
     # together with the first edition.
-    report = json.loads(machine.ok("import", cluster.directory.with_name("past.jsonl"), "--all-public", "-o", "json"))
+    past = cluster.directory.with_name("past.jsonl")
+    report = json.loads(machine.ok("import", past, "--all-public", "--as-of", "now", "-o", "json"))
     assert (report["stored"], report["already_deleted"]) == (1, 2)
     assert_erased(cluster.directory)
     assert pending(cluster)["oldest_deletion"] is None

@@ -1,65 +1,49 @@
-"""`import --dry-run` shows what an import would store, and what would stop it."""
+"""The guide's first import: export, draft the mapping, look at a dry run, and import."""
 
+import contextlib
+import csv
 import json
 import os
+import re
 import subprocess
 
 import pytest
 
 from support.paths import PROGRAM, ROOT
+from support.ports import free_port
+from support.services.postgres import Postgres, address
 
 SAMPLE = ROOT / "docs/guides/import-sample"
+GUIDE = (ROOT / "docs/guides/import.md").read_text()
 
 
-def test_a_dry_run_asks_and_then_prints_what_the_manual_shows(tmp_path):
-    def dry_run(*options):
-        files = sorted(file.name for file in SAMPLE.glob("*.csv"))
-        words = [PROGRAM, "import", *files, "--dry-run", "--data-dir", tmp_path, *options]
-        return subprocess.run(words, cwd=SAMPLE, capture_output=True, text=True, timeout=60, check=False)
-
-    asked = dry_run("-o", "json")
-    (question,) = json.loads(asked.stdout)["questions"]
-    answer = question["answers"][0]
-    assert (asked.returncode, answer["option"], answer["value"]) == (1, "--public", "post:review=0")
-    shown = dry_run(answer["option"], answer["value"]).stdout
-    assert shown[shown.index("Samples") :] in (ROOT / "docs/guides/import.md").read_text()
-    assert list(tmp_path.iterdir()) == []
-
-    table = tmp_path / "columns.csv"
-    dry_run("--write-columns", table)
-    table.write_text(table.read_text().replace("review,?,", "review,,0"))
-    assert "cannot write" in dry_run("--write-columns", table).stderr
-    assert dry_run("--columns", table).stdout == shown
-    table.write_text(table.read_text().partition("posts.csv,language")[0])
-    assert "it has no line for “language”" in dry_run("--columns", table).stderr
+def run_import(folder, data, *words):
+    command = [PROGRAM, "import", *words, "--data-dir", data]
+    return subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=120, check=False)
 
 
-@pytest.mark.parametrize(
-    ("name", "text", "questions"),
-    [("likes", "post_id\n2,10", 0), ("follows", "target_id\n2,1", 0), ("follows", "target_id\n2,3", 1)],
-)
-def test_a_final_line_break_is_needed_only_if_a_cut_id_could_admit_a_reader(tmp_path, name, text, questions):
-    file = tmp_path / f"{name}.csv"
-    file.write_text("user_id," + text)
-    words = [PROGRAM, "import", SAMPLE / "users.csv", file, "--dry-run", "--data-dir", tmp_path, "-o", "json"]
-    report = json.loads(subprocess.run(words, capture_output=True, timeout=60, check=False).stdout)
-    assert len(report["questions"]) == questions
+def test_a_draft_and_a_dry_run_print_what_the_manual_shows(tmp_path):
+    files, table = sorted(file.name for file in SAMPLE.glob("*.csv")), tmp_path / "columns.csv"
 
+    def run(*options):
+        return run_import(SAMPLE, tmp_path / "data", *files, *options)
 
-@pytest.mark.parametrize(
-    ("name", "text", "warning"),
-    [
-        ("blocks.csv", "user_id,target_id\n1,2\n1,3\n", "row counts (block: 2)"),
-        ("past.csv", "type,user_id,target_id\nfollow,1,2\nmute,1,3\n", "row counts (follow: 1, mute: 1)"),
-    ],
-    ids=["blocks", "mixed"],
-)
-def test_a_first_import_warns_of_losses_that_it_cannot_detect(tmp_path, name, text, warning):
-    (tmp_path / "posts.csv").write_text("id,user_id,words,created_at,category_id\n1,1,hello,2021-03-05,9\n")
-    (tmp_path / name).write_text(text)
-    options = ["--column", "words=text", "--all-public", "--dry-run", "--data-dir", tmp_path]
-    words = [PROGRAM, "import", "posts.csv", name, *options]
-    assert warning in subprocess.run(words, cwd=tmp_path, capture_output=True, text=True, timeout=60, check=True).stderr
+    asked = run("--dry-run", "-o", "json")
+    places = [(one["file"], one["line"], one["column"]) for one in json.loads(asked.stdout)["questions"]]
+    assert asked.returncode == 1 and places == [("posts.csv", 1, "review"), ("posts.csv", 1, "language")]
+
+    assert run("--write-columns", table).stdout.replace(str(table), "/tmp/columns.csv") in GUIDE
+    open_lines = [line for line in table.read_text().splitlines() if "?" in line]
+    assert len(open_lines) == 2 and all(line in GUIDE for line in open_lines)
+    assert "cannot write" in run("--write-columns", table).stderr
+    assert run("--columns", table, "--dry-run").returncode == 1
+
+    answers = re.search(r"```\n(posts\.csv,review,hidden.*\n.*\n)```", GUIDE)[1]
+    table.write_text("".join(line + "\n" for line in table.read_text().splitlines() if "?" not in line) + answers)
+    shown = run("--columns", table, "--dry-run")
+    assert shown.returncode == 0 and shown.stdout[shown.stdout.index("Accounts that") :] in GUIDE
+    assert "Only for my friends" not in shown.stdout
+    assert list(tmp_path.iterdir()) == [table]
 
 
 @pytest.mark.parametrize("encoding", ["utf-16", "windows-1252"])
@@ -69,8 +53,7 @@ def test_another_encoding_is_read_only_if_it_is_named(tmp_path, encoding):
     (tmp_path / "posts.csv").write_bytes(f"id,user_id,text,created_at\r\n{rows}".encode(encoding))
 
     def dry_run(*options):
-        words = ["import", tmp_path / "posts.csv", "--all-public", "--dry-run", "--data-dir", tmp_path, "-o", "json"]
-        return subprocess.run([PROGRAM, *words, *options], capture_output=True, text=True, timeout=60, check=False)
+        return run_import(tmp_path, tmp_path, "posts.csv", "--all-public", "--dry-run", "-o", "json", *options)
 
     assert "is not UTF-8" in dry_run().stderr
     report = json.loads(dry_run("--encoding", encoding).stdout)
@@ -79,63 +62,34 @@ def test_another_encoding_is_read_only_if_it_is_named(tmp_path, encoding):
 
 
 @pytest.mark.embedded_only
-def test_a_later_export_that_has_lost_what_hides_posts_is_refused(start_cluster, tmp_path):
+def test_the_guides_commands_export_from_postgresql(start_cluster, tmp_path):
+    texts = json.loads((ROOT / "Tests/Vectors/exports/texts.json").read_text())
+    with (tmp_path / "texts").open("w", newline="") as file:
+        csv.writer(file, quoting=csv.QUOTE_ALL).writerows(enumerate(texts, 1))
+    tables = f"""
+        CREATE TABLE users(id int, username text, display_name text, is_private bool, banned bool);
+        INSERT INTO users VALUES (1, 'ada', 'NULL', false, false), (2, 'bo', NULL, true, false), (3, 'cy', '', false, true);
+        CREATE TABLE posts(id int, body text, user_id int DEFAULT 1, deleted_at timestamptz,
+            created_at timestamptz DEFAULT '2021-03-05 14:04:05.25Z');
+        \\copy posts(id, body) FROM '{tmp_path}/texts' (FORMAT csv)
+        INSERT INTO posts VALUES (100, 'regretted', 1, '2022-01-01');
+        CREATE TABLE follows AS SELECT 1 AS follower_id, 2 AS followee_id;
+    """
+    script = re.search(r"```\n(psql .*?)```", GUIDE, re.DOTALL)[1]
+    with contextlib.closing(Postgres(free_port())) as database:
+        url = address(database.port)
+        environment = os.environ | {"DATABASE_URL": url, "PGTZ": "Asia/Kolkata"}
+        subprocess.run(["psql", "-Xq", "-v", "ON_ERROR_STOP=1", url], input=tables, text=True, timeout=60, check=True)
+        subprocess.run(["bash", "-c", script], cwd=tmp_path, env=environment, timeout=60, check=True)
+
     cluster = start_cluster(brokers=1)
-
-    def questions(*flags, **tables):
-        for name, text in tables.items():
-            (tmp_path / f"{name}.csv").write_text(text)
-        files = [tmp_path / f"{name}.csv" for name in tables]
-        words = ["import", *files, *flags, "--data-dir", cluster.directory, "-o", "json"]
-        return len(json.loads(cluster.command(*words, expected=range(2)).stdout)["questions"])
-
-    users = "id,name,is_private\n1,One,t\n2,Two,f\n"
-    posts = "id,user_id,text,created_at,removed\n10,1,diary,2021-03-05,f\n11,2,spam,2021-03-05,t\n"
-    more = posts + "12,3,new,2021-03-06,f\n"
-    strangers = "id,user_id,text,created_at,removed\n14,4,new,2021-03-06,f\n"
-    assert questions("--no-wait", users=users, posts=posts) == 0
-    complete = [
-        questions("--dry-run", posts=posts.replace(",t\n", ",f\n")),
-        questions("--dry-run", users=users + "3,Three,t\n", posts=more),
-        questions("--dry-run", "--allow-partial", posts=more),
-    ]
-    assert complete == [0, 0, 0]
-    incomplete = [
-        questions("--dry-run", posts=more),
-        questions("--dry-run", users="id,name\n1,One\n2,Two\n3,Three\n", posts=more),
-        questions("--dry-run", users=users, posts="id,user_id,text,created_at\n11,2,spam,2021-03-05\n"),
-        questions("--dry-run", users=users, posts="id,user_id,text,created_at\n13,2,new,2021-03-05\n"),
-        questions("--dry-run", posts=strangers),
-    ]
-    assert incomplete == [1] * 5
-
-    unrelated = tmp_path / "forum" / "posts.csv"
-    unrelated.parent.mkdir()
-    unrelated.write_text(strangers)
-    words = ["import", unrelated, "--no-wait", "--data-dir", cluster.directory]
-    assert "New accounts that everybody could read: 1" in cluster.command(*words, expected=[1]).stderr
-    cluster.command(*words, "--all-public")
-
-    # No platform runs, so only the log still knows of these imports.
-    for file in (cluster.directory / "platform").glob("import.db*"):
-        file.unlink()
-    for options in ([], ["--database", f"postgresql:///away?host={tmp_path}"]):
-        assert "has an earlier import" in cluster.command(*words, *options, expected=range(1, 99)).stderr
-
-
-@pytest.mark.embedded_only
-def test_an_older_export_admits_no_follower_to_a_private_account(start_cluster, tmp_path):
-    cluster = start_cluster(brokers=1)
-    files = [tmp_path / "users.csv", tmp_path / "follows.csv"]
-
-    def accepted(flag, follows, exported):
-        files[0].write_text("id,is_private\n1,t\n2,f\n3,f\n")
-        files[1].write_text("user_id,target_id\n" + follows)
-        for file in files:
-            os.utime(file, (exported, exported))
-        ended = cluster.command("import", *files, flag, "--data-dir", cluster.directory, "-o", "json")
-        return json.loads(ended.stdout)["types"].get("accept_follower", 0)
-
-    assert accepted("--no-wait", "2,1\n", 2000) == 1
-    assert accepted("--dry-run", "2,1\n3,1\n", 3000) == 2
-    assert accepted("--dry-run", "2,1\n3,1\n", 1000) == 0
+    ended = run_import(tmp_path, cluster.directory, *tmp_path.glob("*.csv"), "--no-wait")
+    assert ended.returncode == 0, ended.stderr
+    log = cluster.command("consume", "user-actions", "-e", "-b", cluster.bootstrap).stdout
+    values = [json.loads(line)["value"] for line in log.splitlines()]
+    events = [json.loads(value) if isinstance(value, str) else value for value in values]
+    posts = [event for event in events if event["type"] == "post"]
+    assert [post["text"] for post in posts] == texts
+    assert {int(post["id"][:13].replace("-", ""), 16) for post in posts} == {1_614_953_045_250}
+    assert {event["user_id"]: event.get("name") for event in events if "handle" in event} == {1: "NULL", 2: None, 3: None}
+    assert {"lock", "suspend", "accept_follower"} <= {event.get("means", event["type"]) for event in events}

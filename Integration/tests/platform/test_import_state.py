@@ -1,139 +1,145 @@
-"""An import carries private accounts, bans and edits into the log, so it needs no memory of its own for them."""
+"""A later import makes nothing more visible and undoes nobody, with its ledger or without it."""
 
 import json
 
+import confluent_kafka
 import pytest
 
-from support.platform.gateway import GatewayClient
+from support.platform.gateway import GatewayClient, new_id
 from support.waiting import until
 
-pytestmark = [pytest.mark.long, pytest.mark.embedded_only]
+pytestmark = pytest.mark.embedded_only
 
 USERS = "id,handle,is_private,banned\n1,diary,t,f\n2,spam,f,t\n3,friend,f,f\n"
 POSTS = "id,user_id,text,created_at\n"
+FOLLOWS = "user_id,target_id,created_at\n"
 
 
-def test_imports_without_their_ledger_publish_nothing_and_undo_nobody(start_cluster, tmp_path):
-    cluster = start_cluster(brokers=1, platform=True)
-    gateway = GatewayClient(cluster.ports.gateway)
+class Site:
+    def __init__(self, cluster, folder):
+        self.cluster, self.folder = cluster, folder
+        self.gateway = GatewayClient(cluster.ports.gateway)
 
-    def settle():
-        for answer in gateway.post(*({"type": "post", "user_id": user, "text": "so far"} for user in (90, 91, 92))):
+    def run(self, *flags, **tables):
+        files = [self.folder / f"{name}.csv" for name in tables]
+        for file, text in zip(files, tables.values(), strict=True):
+            file.write_text(text)
+        words = ["import", *files, *flags, "--data-dir", self.cluster.directory, "-o", "json"]
+        return self.cluster.command(*words, expected=range(99))
+
+    def load(self, *flags, **tables):
+        ended = self.run("--as-of", "now", *flags, **tables)
+        assert ended.stdout, ended.stderr
+        return json.loads(ended.stdout)
+
+    def send(self, *events):
+        """Returns when the timeline has the whole log."""
+        marks = [{"type": "post", "user_id": user, "text": "so far"} for user in (90, 91, 92)]
+        for answer in self.gateway.post(*events, *marks)[-3:]:
             path = f"/v1/posts/{answer['post_id']}"
-            until(lambda path=path: gateway.ask("GET", path)[0] == 200, 60, "the timeline has the whole log")
+            until(lambda path=path: self.gateway.ask("GET", path)[0] == 200, 60, "the timeline has the whole log")
+
+    def texts(self, author, viewer):
+        self.send()
+        return [post["text"] for post in self.gateway.get(f"/v1/users/{author}/posts?as={viewer}")["posts"]]
+
+    def lose_ledger(self):
+        for file in (self.cluster.directory / "platform").glob("import.db*"):
+            file.unlink()
+
+
+@pytest.mark.long
+@pytest.mark.parametrize("loses_ledger", [False, True])
+def test_imports_publish_nothing_and_undo_nobody(start_cluster, tmp_path, loses_ledger):
+    site = Site(start_cluster(brokers=1, platform=True), tmp_path)
 
     def load(*flags, **tables):
-        for file in (cluster.directory / "platform").glob("import.db*"):
-            file.unlink()
-        for name, text in tables.items():
-            (tmp_path / f"{name}.csv").write_text(text)
-        files = [tmp_path / f"{name}.csv" for name in tables]
-        words = ["import", *files, *flags, "--data-dir", cluster.directory, "-o", "json"]
-        ended = cluster.command(*words, expected=range(2))
-        settle()
-        return json.loads(ended.stdout)["types"]
+        site.send()
+        if loses_ledger:
+            site.lose_ledger()
+        return site.load(*flags, **tables)
 
-    def texts(author, viewer):
-        return [post["text"] for post in gateway.get(f"/v1/users/{author}/posts?as={viewer}")["posts"]]
-
-    follows = "user_id,target_id\n3,1\n"
+    follows = FOLLOWS + "3,1,2021-03-05\n"
     load(users=USERS, follows=follows)
-    comments = "id,post_id,user_id,text,created_at\n20,10,5,from a former follower,2021-03-06\n"
-    load("--allow-partial", posts=POSTS + "10,1,door code,2021-03-05\n11,2,watches,2021-03-05\n", comments=comments)
-    assert (texts(1, 3), texts(1, 4), texts(2, 4)) == (["door code"], [], [])
-    assert len(gateway.get("/v1/posts/10?as=1")["comments"]) == 1
-    gateway.post({"type": "post", "user_id": 2, "text": "back"}, status=403)
+    load("--all-public", posts=POSTS + "10,1,door code,2021-03-05\n11,2,watches,2021-03-05\n")
+    assert (site.texts(1, 3), site.texts(1, 4), site.texts(2, 4)) == (["door code"], [], [])
     for handle in ("diary", "spam"):
-        gateway.post({"type": "profile", "user_id": 4, "handle": handle}, status=409)
+        site.gateway.post({"type": "profile", "user_id": 4, "handle": handle}, status=409)
 
-    gateway.post({"type": "remove_follower", "user_id": 1, "target_id": 3})
-    gateway.post({"type": "unsuspend", "user_id": 9, "target_id": 2, "reason": "appeal"})
-    settle()
-    assert "suspend" not in load(users=USERS, follows=follows, posts=POSTS + "10,1,ring the bell,2021-03-05\n")
-    assert (texts(1, 1), texts(1, 3)) == (["ring the bell"], [])
-    gateway.post({"type": "post", "user_id": 2, "text": "back"})
+    site.send({"type": "remove_follower", "user_id": 1, "target_id": 3})
+    load(users=USERS, follows=follows, posts=POSTS + "10,1,ring the bell,2021-03-05\n")
+    assert (site.texts(1, 1), site.texts(1, 3)) == (["ring the bell"], [])
 
-    gateway.post({"type": "edit", "user_id": 1, "post_id": 10, "text": "my own words"})
-    load(users="id,is_private\n1,f\n", posts=POSTS + "10,1,knock,2021-03-05\n")
-    assert texts(1, 4) == []
-    load("--allow-publish", users="id,is_private\n1,f\n")
-    assert texts(1, 4) == ["my own words"]
+    site.send({"type": "edit", "user_id": 1, "post_id": 10, "text": "my own words"})
+    report = load(users=USERS.replace(",t", ",f"), posts=POSTS + "10,1,knock,2021-03-05\n12,2,sorry,2021-03-06\n")
+    assert (report["kept_hidden"], site.texts(1, 4), site.texts(2, 4)) == (2, [], [])
+    site.send({"type": "unlock", "user_id": 1}, {"type": "unsuspend", "user_id": 9, "target_id": 2, "reason": "appeal"})
+    assert (site.texts(1, 4), site.texts(2, 4)) == (["my own words"], ["sorry"])
 
-    users, header = "id,is_private\n30,t\n31,f\n32,f\n", "user_id,target_id,created_at\n"
-    newer = header + "31,30,2021-03-05\n"
+    users, newer = "id,is_private,banned\n30,t,\n31,f,\n32,f,\n", FOLLOWS + "31,30,2021-03-05\n"
     older = newer + "32,30,2021-03-05\n"
     load(users=users, follows=older, posts=POSTS + "30,30,diary,2021-03-05\n")
-    assert load(users=users, follows=newer) == {} and texts(30, 32) == ["diary"]
+    load(users=users, follows=newer)
+    assert site.texts(30, 32) == ["diary"]
     load("--remove-missing-followers", users=users, follows=newer)
     load(users=users, follows=older)
-    assert (texts(30, 31), texts(30, 32)) == (["diary"], [])
-    cluster.command("verify", "--data-dir", cluster.directory)
+    assert (site.texts(30, 31), site.texts(30, 32)) == (["diary"], [])
+
+    marked = "id,user_id,text,created_at,{}\n30,30,diary,2021-03-05,t\n"
+    assert "shares: 1." in load(users=users, posts=marked.format("hidden"))["questions"][0]["question"]
+    load(users=users, posts=marked.format("deleted"))
+    assert site.texts(30, 30) == []
+    site.cluster.command("verify", "--data-dir", site.cluster.directory)
 
 
+@pytest.mark.long
 def test_an_import_respects_locks_and_unlocks_by_the_owner(start_cluster, tmp_path):
-    cluster = start_cluster(brokers=1, platform=True)
-    gateway = GatewayClient(cluster.ports.gateway)
-
-    def load(*flags, counted=("comment", "accept_follower"), **tables):
-        for name, text in tables.items():
-            (tmp_path / f"{name}.csv").write_text(text)
-        words = ["import", *tmp_path.glob("*.csv"), *flags, "--data-dir", cluster.directory, "-o", "json"]
-        types = json.loads(cluster.command(*words, expected=range(2)).stdout)["types"]
-        return tuple(types.get(name, 0) for name in counted)
-
-    load(users="id,is_private\n1,t\n2,t\n3,f\n", posts=POSTS + "10,1,diary,2021-03-05\n")
-    comments = "id,post_id,user_id,text,created_at\n20,10,2,among us,2021-03-06\n"
-    users = "id,is_private\n1,t\n2,t\n3,t\n"
-    assert load("--dry-run", users=users, comments=comments, follows="user_id,target_id\n2,3\n") == (1, 1)
-    gateway.post({"type": "unlock", "user_id": 1}, {"type": "lock", "user_id": 3})
-    until(lambda: load("--dry-run") == (0, 0), 30, "the reply stays out, and the follower is not accepted", every=1)
-    assert load("--dry-run", "--allow-publish") == (0, 1)
-
-    # User 4 has unlocked the account before any import has called it private.
-    gateway.post({"type": "lock", "user_id": 4}, {"type": "unlock", "user_id": 4})
-    tables = {"users": users + "4,t\n", "posts": POSTS + "11,4,notes,2021-03-05\n"}
-    tables["comments"] = comments.replace("20,10,", "21,11,")
-    until(lambda: load("--dry-run", "--allow-publish", **tables) == (0, 1), 30, "this reply stays out, too", every=1)
-    assert load("--dry-run", counted=["post"]) == (0,)
-    assert load("--dry-run", "--allow-publish", counted=["post"]) == (1,)
-
-
-def test_an_unlock_publishes_nothing_that_is_imported_later(start_cluster, tmp_path):
-    cluster = start_cluster(brokers=1, platform=True)
-
-    def rejected(*flags, **rows):
-        for name, text in rows.items():
-            with (tmp_path / f"{name}.csv").open("a") as file:
-                file.write(text)
-        words = ["import", *tmp_path.glob("*.csv"), *flags, "--data-dir", cluster.directory, "-o", "json"]
-        report = json.loads(cluster.command(*words, expected=range(2)).stdout)
-        assert not report["questions"]
-        return sorted((one["file"].rpartition("/")[2], one["line"]) for one in report["rejections"])
-
-    posts = POSTS + "10,1,diary,2021-03-05\n11,1,plans,2021-03-05\n12,2,news,2021-03-05\n13,2,more,2021-03-05\n"
+    site = Site(start_cluster(brokers=1, platform=True), tmp_path)
+    posts = POSTS + "10,1,diary,2021-03-05\n11,1,plans,2021-03-05\n12,3,news,2021-03-05\n"
     shares = "user_id,post_id,created_at\n1,12,2021-03-06\n"
-    comments = "post_id,user_id,text,created_at\n10,2,old reply,2021-03-06\n"
-    assert rejected(users="id,is_private\n1,t\n2,f\n", posts=posts, shares=shares, comments=comments) == []
-    gateway = GatewayClient(cluster.ports.gateway)
-    gateway.post({"type": "unlock", "user_id": 1})
-    until(lambda: gateway.ask("GET", "/v1/posts/10")[2].get("post"), 60, "the thread is public")
-    assert gateway.get("/v1/posts/10")["comments"] == [], "another user's reply stays private"
+    site.load(users="id,is_private\n1,t\n2,t\n3,f\n", posts=posts, shares=shares)
+    later = {
+        "users": "id,is_private\n1,t\n2,t\n3,t\n",
+        "posts": posts.replace("plans", "secret plans"),
+        "shares": shares,
+        "comments": "id,post_id,user_id,text,created_at\n20,10,2,among us,2021-03-06\n",
+        "follows": FOLLOWS + "2,3,2021-03-06\n",
+    }
+    guarded = {"comment", "edit", "accept_follower"}
+    assert guarded <= set(site.load("--dry-run", **later)["types"])
+    site.send({"type": "unlock", "user_id": 1}, {"type": "lock", "user_id": 3})
+    report = site.load(**later)
+    assert not guarded & set(report["types"]) and [one["line"] for one in report["rejections"]] == [3]
+    assert "secret plans" not in site.texts(1, 4)
 
-    (tmp_path / "posts.csv").write_text(posts.replace("plans", "secret plans"))
-    new = rejected(shares="1,13,2021-03-07\n", comments="10,2,new reply,2021-03-07\n")
-    assert new == [("comments.csv", 3), ("posts.csv", 3), ("shares.csv", 3)]
-    assert rejected("--allow-publish") == []
-    until(lambda: gateway.get("/v1/posts/11")["post"]["text"] == "secret plans", 60, "the flag publishes the edit")
+
+def test_only_a_newer_export_is_imported_again(start_cluster, tmp_path):
+    site = Site(start_cluster(brokers=1), tmp_path)
+    tables = {"posts": POSTS + "1,1,secret,2021-03-05\n", "blocks": "user_id,target_id\n1,2\n"}
+    options = ["--all-public", "--no-wait"]
+
+    def log():
+        return site.cluster.command("consume", "user-actions", "-e", "-b", site.cluster.bootstrap).stdout
+
+    assert site.run(*options, "--as-of", "2024-05-02", **tables).returncode == 0
+    written = log()
+    assert written.index("block") < written.index("secret")
+    again = site.run(*options, **tables)
+    assert again.returncode == 0 and json.loads(again.stdout)["already_stored"]
+    changed = POSTS + "1,1,other,2021-03-05\n"
+    assert "--as-of now" in site.run(*options, posts=changed).stderr
+    assert "is before the last" in site.run(*options, "--as-of", "2024-05-01", posts=changed).stderr
+    # No platform runs, so only the log still knows of the import.
+    site.lose_ledger()
+    assert "has an earlier import" in site.run(*options, "--as-of", "now", posts=changed).stderr
+    assert log() == written
 
 
-def test_a_column_of_deletions_does_not_replace_one_of_privacy(start_cluster, tmp_path):
-    cluster = start_cluster(brokers=1, platform=True)
-
-    def questions(users):
-        (tmp_path / "users.csv").write_text(users)
-        words = ["import", tmp_path / "users.csv", "--data-dir", cluster.directory, "-o", "json"]
-        return json.loads(cluster.command(*words, expected=range(2)).stdout)["questions"]
-
-    assert not questions("id,is_private\n1,t\n2,f\n")
-    assert questions("id,deleted_at\n2,\n3,\n")
-    assert not questions("id,private\n2,f\n3,t\n")
+@pytest.mark.parametrize("kind", ["lock", "unlock", "account_deleted"])
+def test_an_import_is_not_repeated_on_results_that_lack_a_users_choice(start_cluster, tmp_path, kind):
+    site = Site(start_cluster(brokers=1), tmp_path)
+    site.load("--no-wait", users=USERS)
+    producer = confluent_kafka.Producer({"bootstrap.servers": site.cluster.bootstrap})
+    producer.produce("user-actions", json.dumps({"id": new_id(), "type": kind, "user_id": 1}), key="1", partition=1)
+    assert producer.flush(60) == 0
+    assert "behind the log" in site.run("--no-wait", "--as-of", "now", users=USERS).stderr

@@ -30,7 +30,7 @@ def import_a_post(cluster, folder, *words, code=0):
     """An import is the cheapest start of a platform."""
     past = folder / "past.jsonl"
     rows = [
-        {"type": "user", "id": "u1", "private": False},
+        {"type": "user", "id": "u1", "is_private": False},
         {"type": "post", "id": 1, "user_id": "u1", "text": "old", "created_at": 1_600_000_000},
     ]
     past.write_text("".join(json.dumps(row) + "\n" for row in rows))

@@ -123,8 +123,8 @@ def test_an_import_from_another_directory_takes_back_what_is_now_hidden(site, tm
 
     def load(machine, removed):
         rows = [f"{number},7,past{number},2021-03-05,{number in removed}\n" for number in (1, 2, 3)]
-        export.write_text("id,user_id,text,created_at,removed\n" + "".join(rows))
-        said = machine.command("import", export, "--all-public", "-b", machine.brokers).error
+        export.write_text("id,user_id,text,created_at,deleted\n" + "".join(rows))
+        said = machine.command("import", export, "--all-public", "--as-of", "now", "-b", machine.brokers).error
         for one in (files, database):
             one.verify()
             assert [number for number in (1, 2, 3) if not finds(one, f"past{number}")] == removed

@@ -75,13 +75,6 @@ def app(scratch):
         app.verify()
 
 
-@pytest.fixture(scope="module")
-def known_imports(app, scratch):
-    """For tests that send imported posts themselves. A first import that finds such posts leaves out unknown users."""
-    (scratch / "first.csv").write_text("id,user_id,text,created_at\nfirst-1,founder,first,2021-03-05\n")
-    assert app.command("import", scratch / "first.csv", "--type", "post", "--all-public").returncode == 0
-
-
 @pytest.mark.parametrize(
     "name", ["ada", "did:plc:z72i7hd", "0190b5a2-7c3e-4abc-8def-0123456789ab", "1234567890123456789", 'a/b "é"', "007"]
 )
@@ -308,15 +301,15 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
         for number in range(count)
     ]
     (scratch / "posts.csv").write_text(
-        "Export of posts\nID;Author;Content;Created at\n" + "\n".join(rows) + "\nx;old1;broken;never\n"
+        "Export of posts\nID;Author ID;Content;Created at\n" + "\n".join(rows) + "\nx;old1;broken;never\n"
     )
     (scratch / "likes.jsonl").write_text(
         "".join(json.dumps({"user_id": f"fan{number}", "post_id": 17}) + "\n" for number in range(9))
     )
     words = [app.build.programs / "streamsocial", "import", "-", "--type", "post", "--all-public"]
-    words += ["--data-dir", app.build.directory]
+    words += ["--as-of", "now", "--data-dir", app.build.directory]
     # Nobody reads the messages about the wrong lines, so the command stops there until it is killed.
-    stopping = ["ID;Author;Content;Created at", *rows[:15_000], *["x;old1;broken;never"] * 10_000]
+    stopping = ["ID;Author ID;Content;Created at", *rows[:15_000], *["x;old1;broken;never"] * 10_000]
     with subprocess.Popen(words, stdin=subprocess.PIPE, stderr=subprocess.PIPE) as first:
         first.stdin.write("\n".join(stopping).encode())
         first.stdin.close()
@@ -324,7 +317,7 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
         first.kill()
     (scratch / "comments.csv").touch()
     files = [scratch / name for name in ("likes.jsonl", "comments.csv", "posts.csv")]
-    ended = app.command("import", *files, "--all-public", "-o", "json")
+    ended = app.command("import", *files, "--all-public", "--as-of", "now", "-o", "json")
     assert "comments.csv: it is empty" in ended.stderr.decode()
     assert app.read("posts", count + 1, status=404)
     report = json.loads(ended.stdout)
@@ -353,13 +346,13 @@ def test_an_import_can_be_interrupted_and_repeated(app, scratch):
 def test_a_private_users_posts_stay_private_in_any_order_of_files(app, tmp_path):
     (tmp_path / "posts.csv").write_text("id,user_id,text,created_at\nshy-1,shy,unseen,2021-03-05\n")
     (tmp_path / "users.csv").write_text("id,is_private\nshy,true\n")
-    ended = app.command("import", tmp_path / "posts.csv", tmp_path / "users.csv")
+    ended = app.command("import", tmp_path / "posts.csv", tmp_path / "users.csv", "--as-of", "now")
     assert ended.returncode == 0
     assert app.texts("users", "shy", "posts", **{"as": "shy"}) == ["unseen"]
     assert app.texts("users", "shy", "posts") == []
 
 
-def test_events_about_a_deleted_posts_imported_id_can_be_retried(app, known_imports):
+def test_events_about_a_deleted_posts_imported_id_can_be_retried(app):
     app.read("posts", app.send("post", 55, text="regretted", imported=True, app_id="old-55"))
     deletion = {"id": new_id(), "type": "delete", "user_id": 55, "post_id": "old-55"}
     like = {**deletion, "id": new_id(), "type": "like"}
@@ -369,7 +362,7 @@ def test_events_about_a_deleted_posts_imported_id_can_be_retried(app, known_impo
     assert app.post({**deletion, "id": new_id(), "post_id": "mistyped"}, status=400)["error"]["field"] == "post_id"
 
 
-def test_an_author_can_edit_a_comment_whose_imported_id_is_also_a_posts(app, known_imports):
+def test_an_author_can_edit_a_comment_whose_imported_id_is_also_a_posts(app):
     post = app.send("post", 56, text="question", imported=True, app_id="twice")
     app.read("posts", app.send("comment", 57, post_id=post, text="anser", imported=True, app_id="twice"))
     app.send("edit", 57, post_id="twice", text="answer")

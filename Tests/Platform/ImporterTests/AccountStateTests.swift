@@ -3,23 +3,37 @@ import Testing
 
 @testable import Importer
 
-private let onePost = posts("lang", ["en"])
+@Test(arguments: [nil, "id,name\n7,Ada\n", "id,banned\n7,f\n", "id,is_private\n7,\n"])
+func everyImportStatesWhoIsPrivate(_ users: String?) throws {
+  let bench = try Bench()
+  let files = ((users.map { [("users.csv", $0)] } ?? []) + [("posts.csv", onePost)]).map { ($0, Array($1.utf8)) }
+  for isAllPublic in [false, true, false] {
+    bench.isAllPublic = isAllPublic
+    #expect(try bench.run(files).texts == (isAllPublic ? ["p1"] : []) && bench.questions.isEmpty == isAllPublic)
+  }
+}
+
+@Test(arguments: ["is_private", "banned"]) func aUserWithoutARowIsNotPublished(_ column: String) throws {
+  let bench = try Bench()
+  try bench.run(files: [
+    "users.csv": "id,\(column)\n8,f\n", "posts.csv": onePost, "follows.csv": "user_id,target_id\n8,7\n",
+    "blocks.csv": "user_id,target_id\n7,8\n",
+  ])
+  #expect(bench.log.types == [.profile, .block] && bench.rejections.count == 2)
+}
 
 @Test func aPrivateUserIsLockedFirstAndKeepsPostsAndFollowers() throws {
-  let bench = Bench()
-  _ = try bench.run(files: [
-    "posts.csv": onePost, "follows.csv": "user_id,target_id,status\n8,7,accepted\n9,7,pending\n7,8,accepted",
-    "users.csv": "id,handle,is_private\n7,diary,t",
+  let bench = try Bench(isAllPublic: false, mapping: "follows.csv,status,hidden,accepted,pending,")
+  try bench.run(files: [
+    "posts.csv": onePost, "follows.csv": "user_id,target_id,status\n8,7,accepted\n9,7,pending\n7,8,accepted\n",
+    "users.csv": "id,handle,is_private\n7,diary,t\n8,,f\n9,,f",
   ])
   let wanted: [Event.Action] = [.lock, .profile([.handle: "diary"]), .post(text: "p1"), .follow(8), .acceptFollower(8)]
   #expect(bench.log.filter { $0.user == 7 }.map(\.action) == wanted)
-  bench.store(bench.log)
-  _ = try bench.run("user_id,target_id,deleted\n8,7,t", as: "follows.csv")
-  #expect(bench.log.map(\.action) == [.unfollow(7), .removeFollower(8)])
 }
 
 @Test func aPrivateUsersReplyArrivesOnlyInAPrivateThread() throws {
-  let bench = Bench()
+  let bench = try Bench()
   let files: KeyValuePairs = [
     "comments.csv": """
     id,user_id,post_id,parent_id,text,date
@@ -29,71 +43,85 @@ private let onePost = posts("lang", ["en"])
     7,7,2,,unseen,2021-04-04
     """,
     "posts.csv": "id,user_id,text,date\n1,7,private,2021-03-01\n2,8,public,2021-03-02",
-    "users.csv": "id,protected\n7,t",
+    "users.csv": "id,is_private\n7,t\n8,f",
   ]
-  for _ in 0..<2 { #expect(try bench.run(files: files).texts == ["private", "public", "nice", "thanks"]) }
-}
-
-@Test func aBanAndALockEndApart() throws {
-  let bench = Bench()
-  func changes(_ values: String) throws -> [EventType] {
-    _ = try bench.run("id,is_private,banned\n7,\(values)", as: "users.csv")
-    bench.store(bench.log)
-    return bench.log.types.filter { $0 != .profile }
+  for _ in 0..<2 {
+    #expect(try bench.run(files: files).texts == ["private", "public", "nice", "thanks"] && bench.hidden == 2)
   }
-  #expect(try changes("t,t") == [.lock, .suspend])
-  #expect(try changes("t,f") == [.lock, .unsuspend])
-  #expect(try changes("f,f") == [.unlock])
 }
 
-@Test(arguments: ["is_private", "banned"]) func anOlderFilePublishesNobody(_ column: String) throws {
-  let bench = Bench()
-  bench.modified = 2000
-  bench.store(try bench.run("id,\(column)\n7,t", as: "users.csv"))
-  bench.modified = 1000
-  #expect(try bench.run("id,\(column)\n7,f", as: "users.csv").allSatisfy { $0.type == .profile })
-  #expect(bench.plan.notes.contains { $0.contains("a newer file") })
-  bench.modified = 3000
-  #expect(try bench.run("id,\(column)\n7,f", as: "users.csv").types.contains(column == "banned" ? .unsuspend : .unlock))
+@Test func hiddenUsersAndThreadsStayOutInEveryOrder() throws {
+  let rows = [
+    #""user","id":1,"username":"shy","banned":true"#, #""user","id":2"#,
+    #""post","id":1,"user_handle":"shy","text":"a""#,
+    #""post","id":2,"user_id":2,"parent_id":1,"text":"b""#, #""post","id":3,"user_id":2,"parent_id":2,"text":"c""#,
+    #""like","user_id":2,"post_id":3"#, #""block","user_id":1,"target_id":2"#,
+  ].map { #"{"date":"2021-04-01","type":\#($0)}"# }
+  for order in [rows, rows.reversed()] {
+    for start in order.indices {
+      let bench = try Bench()
+      try bench.run((order[start...] + order[..<start]).joined(separator: "\n"), as: "history.jsonl")
+      #expect(
+        bench.log.map(\.type.rawValue).sorted() == ["block", "profile", "profile", "suspend"] && bench.hidden == 4)
+    }
+  }
 }
 
-@Test(arguments: ["is_private", "banned"]) func thePlatformReplacesALostLedger(_ column: String) throws {
-  let first = try Bench().run("id,\(column)\n7,t", as: "users.csv")
-  let bench = Bench()
-  bench.store(first)
+@Test(arguments: ["is_private", "banned"], [false, true])
+func noImportUnlocksOrUnsuspends(_ column: String, losesLedger: Bool) throws {
+  let first = try Bench()
+  let bench = try losesLedger ? Bench() : first
+  bench.store(try first.run("id,\(column)\n7,t\n", as: "users.csv"))
   #expect(try bench.run(onePost).types == (column == "banned" ? [] : [.post]))
-  _ = try bench.run("id,protected,suspended\n7,f,f", as: "users.csv")
-  #expect(bench.log.allSatisfy { $0.type == .profile }, "another column ends nothing")
-  #expect(try bench.run("id,\(column)\n7,f", as: "users.csv").types.contains(column == "banned" ? .unsuspend : .unlock))
+  let files: KeyValuePairs = ["users.csv": "id,\(column)\n7,f\n8,f\n", "follows.csv": "user_id,target_id\n8,7\n"]
+  #expect(try Set(bench.run(files: files).types) == [.profile, .follow] && bench.plan.keptHidden == 1)
 }
 
-@Test func aLostLedgerDoesNotRepeatABanThatAModeratorMayHaveLifted() throws {
-  let bench = Bench()
-  bench.store(try Bench().run("id,banned\n7,t", as: "users.csv"))
-  bench.options.now += 1000
-  #expect(try bench.run("id,banned\n7,t", as: "users.csv").types == [.profile])
+@Test func aRepeatedBanUndoesNoModeratorsDecision() throws {
+  let bench = try Bench()
+  bench.store(try Bench().run("id,name,banned\n7,Ada,t\n", as: "users.csv"))
+  bench.options.now += 5000
+  #expect(try bench.run("id,name,banned\n7,Ada,t\n", as: "users.csv").types == [.profile])
 }
 
 @Test func whatAnInterruptedImportHasNotWrittenComesFirstInTheNext() throws {
-  let bench = Bench()
-  _ = try bench.run("id,is_private,banned\n7,t,f\n8,f,t", as: "users.csv")
-  _ = try bench.run(onePost)
+  let bench = try Bench()
+  try bench.run("id,is_private,banned\n7,t,f\n8,f,t\n", as: "users.csv")
+  try bench.run(onePost)
   #expect(bench.log.types == [.lock, .suspend, .post])
 }
 
-@Test func usersWhomOnlyAnOlderLedgerHidesReachTheLog() throws {
-  let bench = Bench()
-  let older = try LedgerFile(path: bench.path, isCopy: false)
-  try older.run("INSERT INTO hidden_user VALUES ('7', 'isprivate'), ('8', 'banned')")
-  try older.run("INSERT INTO fact VALUES ('imported')")
-  _ = try bench.run(onePost)
-  #expect(bench.log.types == [.lock, .suspend, .post] && bench.log.map(\.user) == [7, 8, 7])
+@Test func anOwnersUnlockPublishesNothingThatIsImportedLater() throws {
+  let bench = try Bench()
+  let first = try bench.run(files: ["users.csv": "id,is_private\n7,t\n", "posts.csv": onePost])
+  bench.store(first.filter { $0.type != .lock })
+  bench.options.platform.isUnlockedByOwner = { $0 == 7 }
+  let more = onePost + "2,7,p2,2021-04-02\n"
+  #expect(try bench.run(files: ["users.csv": "id,is_private\n7,t\n", "posts.csv": more]).texts == ["p1"])
+  #expect(try bench.run(files: ["users.csv": "id,is_private\n7,f\n", "posts.csv": more]).texts == ["p1", "p2"])
+  #expect(bench.plan.keptHidden == 0 && !bench.log.types.contains(.lock))
 }
 
-@Test func anUnknownValueSuspendsOnlyUsersWhomNobodySeesYet() throws {
-  let bench = Bench()
-  _ = try bench.run(onePost)
-  bench.options.platform.isActive = { $0 == 8 }
-  let events = try bench.run("id,handle,visibility\n7,,2\n8,,2\n9,nine,2", as: "users.csv")
-  #expect(events.types == [.profile, .suspend] && events.map(\.user) == [9, 9])
+@Test(arguments: [
+  ("users.csv", ""), ("users.json", "[]"), ("users.csv", "id,name,banned\n7,a,b,t\n"), ("users.csv", "id,banned\n7,"),
+  ("blocks.csv", "\n"), ("blocks.csv", "user_id,target_id\n7,\n"), ("blocks.csv", "user_id,target_handle\n7,nobody\n"),
+  ("past.csv", "type,user_id,post_id\ndelete,9,1\n"), ("past.csv", "type,id\naccount_deleted,7\n"),
+  ("past.csv", "type,user_id,target_id,date\nunfollow,8,7,yesterday\n"),
+  ("past.csv", "type,user_id,post_id,text,date,hidden\nedit,7,1,p1,2021-04-02,t\n"),
+  ("past.csv", "type,id,handle,user_id,target_id\nuser,8,bob,,\nblock,,,7,bob\n"),
+  ("past.jsonl", #"{"type":"user","id":7,"banned":true,"bio":"a "b""}"#),
+])
+func aLineThatMayHideSomethingIsNeverJustRejected(_ name: String, _ text: String) throws {
+  let bench = try Bench()
+  #expect(try bench.run(files: [name: text, "posts.csv": onePost]).isEmpty)
+  #expect(bench.plan.questions.first?.file == name)
+}
+
+@Test(arguments: [
+  ("likes.csv", ""), ("likes.csv", "user_id,post_id\n7,1"), ("follows.csv", "user_id,target_id\n8,7"),
+  ("mutes.csv", "user_id,target_id\n"),
+])
+func aGapThatCanHideNothingStopsNothing(_ name: String, _ text: String) throws {
+  let files: KeyValuePairs = [name: text, "users.csv": "id,is_private\n8,TRUE\n7,FALSE", "posts.csv": onePost]
+  #expect(try Bench().run(files: files).texts == ["p1"])
 }

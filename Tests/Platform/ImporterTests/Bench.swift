@@ -1,61 +1,75 @@
 import Foundation
+import ProjectFiles
 import Social
 
 @testable import Importer
 
-/// Imports with a ledger of their own.
+/// Imports with a ledger of their own. Each is a second later than the one before.
 final class Bench {
   let path = FileManager.default.temporaryDirectory.appending(path: "ledger-\(UUID().uuidString)").path
   var options = ImportOptions(now: 1_750_000_000_000)
-  /// The time of the next files.
-  var modified: Int64?
+  var isAllPublic: Bool
+  /// Whether the imports end before the log has confirmed their events.
+  var isInterrupted = false
   private(set) var rejections: [String] = []
+  private(set) var hidden = 0
   private(set) var plan = ImportPlan()
   /// The last import's events in the order of the log.
   private(set) var log: [Event] = []
 
-  /// Most tests have only the rows that they are about, and may undo their own earlier imports. With `isStrict`, the
-  /// options are the command's defaults and `--all-public`.
-  init(isStrict: Bool = false) {
-    options.isAllPublic = true
-    options.allowsPartial = !isStrict
-    options.allowsPublishing = !isStrict
-    options.allowsDeletions = !isStrict
+  /// `mapping` has the lines below the header.
+  init(isAllPublic: Bool = true, mapping: String = "") throws {
+    self.isAllPublic = isAllPublic
+    options.asOf = "now"
+    try map(mapping)
   }
 
   deinit { for end in ["", "-wal", "-shm"] { try? FileManager.default.removeItem(atPath: path + end) } }
 
-  var answers: [String] { plan.questions.flatMap(\.answers).map(\.value) }
+  var questions: [String] { plan.questions.map(\.description) }
+  var answers: [String] { plan.questions.flatMap(\.answers).map { "--\($0.option) \($0.value)".trimmed } }
 
+  func map(_ lines: String) throws {
+    options.mapping = try lines.isEmpty ? Mapping() : mapping("file,column,meaning,public,hidden,type\n" + lines)
+  }
+
+  @discardableResult
   func run(_ files: [(name: String, bytes: [UInt8])], pieceBytes: Int = 1 << 16) throws -> [Event] {
-    var sources = files.map { name, bytes in ImportSource(name: name) { Array(bytes[$0...].prefix(pieceBytes)) } }
-    for place in sources.indices { sources[place].modified = modified }
-    let history = try HistoryImport(sources, ledger: path, options)
+    options.now += 1000
+    var stated = options
+    if isAllPublic { stated.mapping.stateAllPublic() }
+    let sources = files.map { name, bytes in ImportSource(name: name) { Array(bytes[$0...].prefix(pieceBytes)) } }
+    let history = try HistoryImport(sources, ledger: path, stated)
     var outputs: [HistoryImport.Output] = []
     while let output = try history.next() { outputs.append(output) }
+    if !outputs.isEmpty, !isInterrupted { try history.noteStored() }
     rejections = outputs.flatMap(\.rejections).sorted { $0.line < $1.line }.map { "\($0.line): \($0.reason)" }
+    hidden = outputs.map(\.hidden).reduce(0, +)
     plan = history.plan
     log = try outputs.flatMap(\.events).map { try Event(json: $0.value) }
     return log.sorted { $0.id < $1.id }
   }
 
+  @discardableResult
   func run(_ text: String, as name: String = "posts.csv") throws -> [Event] { try run([(name, Array(text.utf8))]) }
 
+  @discardableResult
   func run(files: KeyValuePairs<String, String>) throws -> [Event] { try run(files.map { ($0, Array($1.utf8)) }) }
 
   /// Lets the platform have these events of earlier imports.
   func store(_ events: [Event]) {
+    let posts = events.filter { $0.type == .post || $0.type == .comment }
     options.platform.eachRuling = { take in events.filter { $0.ruling != nil }.forEach(take) }
     options.platform.eachAcceptance = { take in events.filter { $0.type == .acceptFollower }.forEach(take) }
+    options.platform.eachImportedPost = { take in posts.map(\.postID).forEach(take) }
     options.platform.eachLock = { take in
       for event in events where event.type == .lock { take((event.user, event.id)) }
     }
-  }
-
-  /// Adds the `--public` that the first question offers.
-  func acceptOffer() {
-    let parts = (answers.first ?? "no=offer").components(separatedBy: "=")
-    options.takeOnly(parts[1].components(separatedBy: ","), of: parts[0])
+    options.platform.contents = { wanted in
+      var found: [PostID: PlatformState.Content] = [:]
+      for post in posts where wanted.contains(post.postID) { found[post.postID] = (post.writing?.text ?? "", nil, nil) }
+      return found
+    }
   }
 }
 
@@ -64,7 +78,17 @@ extension [Event] {
   var texts: [String] { compactMap { $0.writing?.text } }
 }
 
+func source(_ text: String, as name: String) -> ImportSource {
+  ImportSource(name: name) { Array(text.utf8.dropFirst($0)) }
+}
+
+func mapping(_ table: String) throws -> Mapping { try Mapping(table: source(table, as: "columns.csv")) }
+
+func export(_ name: String) throws -> Data { try Data(contentsOf: projectFile("Tests/Vectors/exports/" + name)) }
+
 /// Posts of user 7 with the texts `p1`, `p2` and so on, and one more column.
 func posts(_ column: String, _ values: [String]) -> String {
   "id,user_id,text,created_at,\(column)\n" + zip(1..., values).map { "\($0),7,p\($0),2021-04-01,\($1)\n" }.joined()
 }
+
+let onePost = "id,user_id,text,created_at\n1,7,p1,2021-04-01\n"

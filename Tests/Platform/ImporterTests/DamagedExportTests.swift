@@ -8,7 +8,7 @@ private typealias Export = [(name: String, text: String)]
 
 /// The ids 1, 12 and 13 become each other when they are cut.
 private let tables: Export = [
-  ("users.csv", "id,handle,is_private,banned\n1,ann,,\n12,bo,true,\n13,cy,,true"),
+  ("users.csv", "id,handle,is_private,banned\n1,ann,false,\n12,bo,true,\n13,cy,false,true"),
   (
     "posts.csv",
     """
@@ -32,7 +32,11 @@ private let tables: Export = [
   ),
 ]
 
-private let roomRule = "file,column,meaning,public\nposts.csv,room,,1"
+private let roomRule = """
+  file,column,meaning,public,hidden
+  posts.csv,room,hidden,1,12
+  comments.csv,removed,hidden,,
+  """
 
 /// The same export with its rows and columns in another order. JSON leaves out empty members.
 private func shuffled(asJSON: Bool, _ random: inout RandomSource) -> Export {
@@ -51,13 +55,12 @@ private func shuffled(asJSON: Bool, _ random: inout RandomSource) -> Export {
 }
 
 /// The app's ids of the posts and comments that a stranger could read at any point of the log.
-private func published(
-  _ export: Export, columns: String = roomRule, on bench: Bench = Bench(isStrict: true)
-) throws -> Set<String> {
-  guard let table = try? meanings(columns) else { return [] }
+private func published(_ export: Export, columns: String = roomRule, on given: Bench? = nil) throws -> Set<String> {
+  guard let table = try? mapping(columns) else { return [] }
+  let bench = try given ?? Bench(isAllPublic: false)
   bench.options.isDryRun = true
-  bench.options.meanings = table
-  _ = try bench.run(export.map { ($0.name, Array($0.text.utf8)) })
+  bench.options.mapping = table
+  try bench.run(export.map { ($0.name, Array($0.text.utf8)) })
   var hidden: Set<UserID> = []
   var visible: [PostID: String] = [:]
   for event in bench.log {
@@ -83,6 +86,7 @@ private func published(
     damaged += ["members.csv", "user_likes.csv", "2024_" + name].map { ($0, text) }
     damaged += ["is_private", "banned", "room", "deleted_at", "removed"].map { (name, text.replacing($0, with: "xq")) }
     damaged += (complete + reordered).filter { $0.name == name }.map { (name, text + $0.text) }
+    #expect(try published(complete.filter { $0.name != name }).subtracting(allowed) == [], "without \(name)")
     for file in damaged {
       var export = complete
       export[index] = file
@@ -96,55 +100,24 @@ private func dropping(_ column: Substring, from table: String) -> String {
   return lines.map { zip(lines[0], $0).filter { $0.0 != column }.map(\.1).joined(separator: ",") + "\n" }.joined()
 }
 
-/// The earlier import shares only a public user with the later one.
 @Test(arguments: UInt64(0)..<2) func noLaterExportPublishesByLosingItsUsersOrAColumn(_ seed: UInt64) throws {
   var random = RandomSource(seed: seed)
-  let bench = Bench(isStrict: true)
-  bench.options.meanings = try meanings(roomRule)
-  _ = try bench.run("id,user_id,text,date,room,deleted_at\n90,1,old,2021-01-01,1,2021-01-02\n")
-  bench.options.meanings = ColumnMeanings()
-  _ = try bench.run("id,is_private,banned\n1,,\n90,\(seed == 0),false\n", as: "users.csv")
+  let bench = try Bench(isAllPublic: false)
+  try bench.run(files: [
+    "posts.csv": "id,user_id,text,date,deleted_at\n90,1,old,2021-01-01,\n", "users.csv": "id,is_private,banned\n1,f,\n",
+  ])
   let complete = shuffled(asJSON: false, &random)
   #expect(try published(complete, on: bench) == ["post 1", "comment 2"])
   #expect(try published(complete.filter { $0.name != "users.csv" }, on: bench) == [])
-  for columns: [Substring] in [["is_private"], ["banned"], ["is_private", "banned"], ["deleted_at"]] {
-    let export: Export = complete.map { name, text in (name, columns.reduce(text) { dropping($1, from: $0) }) }
-    #expect(try published(export, on: bench) == [], "\(columns)")
+  for column: Substring in ["is_private", "banned", "deleted_at", "room", "removed"] {
+    #expect(try published(complete.map { ($0.name, dropping(column, from: $0.text)) }, on: bench) == [], "\(column)")
   }
 }
 
-@Test(arguments: UInt64(0)..<2) func noTruncatedColumnsFilePublishesWhatTheCompleteOneHides(_ seed: UInt64) throws {
-  var random = RandomSource(seed: seed)
-  // An id raises no question by itself.
-  let export: Export = shuffled(asJSON: false, &random).map {
-    ($0.name, $0.text.replacing("room", with: "category_id"))
-  }
-  let bench = Bench(isStrict: true)
-  let allowed = try published(export, columns: roomRule.replacing("room", with: "category_id"), on: bench)
-  let table = bench.plan.meanings.table
-  #expect(try published(export, columns: table) == allowed && allowed.count == 2)
-  let firstLines = table.split(separator: "\n").prefix(2).joined(separator: "\n").count
-  for end in table.indices.dropFirst(firstLines) where ",\n".contains(table[end]) {
-    let cut = String(table[...end])
-    #expect(try published(export, columns: cut).subtracting(allowed) == [], "\(cut)")
-  }
-}
-
-@Test(arguments: UInt64(0)..<2) func aBlocksFileThatLosesAnImportedBlockStopsTheImport(_ seed: UInt64) throws {
-  var random = RandomSource(seed: seed)
-  let bench = Bench(isStrict: true)
-  func stores(_ blocks: ArraySlice<String>) throws -> Bool {
-    let table = "user_id,target_id\n" + blocks.joined()
-    return try !bench.run(files: ["users.csv": "id,name\n1,One\n2,Two\n", "blocks.csv": table]).isEmpty
-  }
-  let earlier = ["1,3\n", "1,4\n", "2,3\n"]
-  #expect(try stores(earlier[...]))
-  let later = (earlier + ["2,5\n", "1,6\n"]).shuffled(using: &random)
-  for cut in (0...later.count).map({ later.prefix($0) }) {
-    #expect(try stores(cut) == earlier.allSatisfy { cut.contains($0) }, "\(cut)")
-  }
-  for isAllowed in [true, false] {
-    bench.options.allowsMissingBlocks = isAllowed
-    #expect(try stores(later.prefix(1)), "the answer is remembered")
+@Test func noTruncatedMappingPublishesWhatTheCompleteOneHides() throws {
+  var random = RandomSource(seed: 0)
+  let export = shuffled(asJSON: false, &random)
+  for end in roomRule.indices {
+    #expect(try published(export, columns: String(roomRule[..<end])) == [], "\(roomRule[..<end])")
   }
 }

@@ -1,95 +1,169 @@
+import Foundation
 import Social
 import Testing
 
 @testable import Importer
 
-@Test func anEmptiedFieldRemovesOnlyWhatAnEarlierImportStored() throws {
-  let bench = Bench()
-  func run(_ files: KeyValuePairs<String, String>) throws -> [Event.Action] {
-    _ = try bench.run(files: files)
-    return bench.log.map(\.action)
+// MARK: - The order of exports
+
+@Test func theSameExportAgainWritesNothingUnlessItWasInterrupted() throws {
+  let bench = try Bench()
+  bench.options.asOf = nil
+  bench.isInterrupted = true
+  let first = try bench.run(onePost)
+  bench.isInterrupted = false
+  #expect(try bench.run(onePost) == first)
+  #expect(try bench.run(onePost, as: "copy/posts.csv").isEmpty && bench.plan.isAlreadyStored)
+  bench.options.asOf = "now"
+  #expect(try bench.run(onePost) == first)
+}
+
+@Test func anotherExportStatesItsTimeAndAnOlderOneIsRefused() throws {
+  let bench = try Bench()
+  bench.options.asOf = "2024-05-02 10:00"
+  try bench.run(posts("deleted", ["f"]))
+  for (time, words) in [(nil, "State when"), ("2024-05-02T11:00+02:00", "2024-05-02 10:00:00 UTC")] {
+    bench.options.asOf = time
+    #expect(try bench.run(posts("deleted", ["t"])).isEmpty && bench.questions.first?.contains(words) == true)
   }
-  for _ in 0..<2 {
-    #expect(
-      try run(["users.csv": "id,name,bio,picture\n7,Ada,rain,", "profiles.csv": "id,handle,bio\n7,ada,"])
-        == [.profile([.name: "Ada", .bio: "rain"]), .profile([.handle: "ada"])])
+  bench.options.asOf = "2099-01-01"
+  #expect(throws: ImportFailure.self) { try bench.run(onePost) }
+  bench.options.asOf = "2024-05-02 10:00"
+  #expect(try bench.run(posts("deleted", ["t"])).types == [.delete])
+}
+
+@Test func aDryRunKnowsEarlierImportsAndLeavesNoTrace() throws {
+  let bench = try Bench()
+  try bench.run(posts("deleted", ["f"]))
+  bench.options.isDryRun = true
+  #expect(try bench.run(posts("deleted", ["t", "f"])).types == [.post, .delete])
+  bench.options.isDryRun = false
+  #expect(try bench.run("user_id,post_id\n8,1\n9,2\n", as: "likes.csv").map(\.user) == [8])
+}
+
+// MARK: - Deletions
+
+@Test(arguments: [false, true]) func onlyAColumnThatIsMappedAsADeletionDeletes(_ losesLedger: Bool) throws {
+  let first = try Bench(mapping: ",review,hidden,0,2,")
+  let bench = try losesLedger ? Bench(mapping: ",review,hidden,0,2,") : first
+  let stored = try first.run(posts("review", ["0", "0", "0"]))
+  bench.store(stored)
+  #expect(try bench.run(posts("review", ["", "", ""])).isEmpty)
+  #expect(try bench.run(posts("review", ["0", "2", "2", "2"])).isEmpty)
+  #expect(bench.questions.first?.hasPrefix("posts.csv: line 3: “review”") == true)
+  #expect(bench.questions.first?.contains("comments and shares: 2.") == true)
+  #expect(try bench.run(posts("review", ["0"])).types == [.post], "a missing row changes nothing")
+  try bench.map(",review,deleted,0,2,")
+  try bench.run(posts("review", ["0", "2"]))
+  #expect(bench.log.map(\.action) == [.delete(stored[1].postID), .post(text: "p1")])
+  #expect(try bench.run(posts("review", ["0", "0"])).texts == ["p1"], "a deleted post stays deleted")
+}
+
+@Test func aDeletedLikeIsTakenBackUnlessAnotherRowHasIt() throws {
+  let bench = try Bench(mapping: ",kind,hidden,Post,Comment,like")
+  let likes = "user_id,post_id,kind,deleted\n8,1,Post,f\n8,1,Post,t\n9,1,Post,t\n6,1,Comment,t\n"
+  try bench.run(files: ["posts.csv": onePost, "likes.csv": likes])
+  #expect(bench.log.types == [.post, .like])
+  try bench.run(likes, as: "likes.csv")
+  #expect(bench.log.types == [.like, .unlike] && bench.log.map(\.user) == [8, 9])
+}
+
+@Test func aDeletedShareOfOnesOwnPostLeavesThePost() throws {
+  let bench = try Bench()
+  let file = "id,user_id,text,shared_id,created_at,deleted\n1,7,a,,2021-04-01,f\n2,7,,1,2021-04-02,"
+  let share = try #require(try bench.run(file + "f").last).postID
+  #expect(try bench.run("id,deleted\n2,t\n").isEmpty && bench.questions.count == 1)
+  #expect(try bench.run(file + "t").map(\.action) == [.post(text: "a"), .delete(share)])
+}
+
+@Test func onlyAnImportedAccountIsDeleted() throws {
+  let bench = try Bench()
+  try bench.run(onePost)
+  try bench.run("id,handle,deleted\n7,leaver,t\n9,stranger,t\n", as: "users.csv")
+  #expect(bench.log.types == [.accountDeleted, .suspend] && bench.log.map(\.user) == [7, 9])
+  #expect(try !LedgerFile(path: bench.path, isCopy: false).has("SELECT 1 FROM user WHERE handle NOT LIKE '~%'"))
+}
+
+@Test func whatWasDeletedOnThePlatformDoesNotComeBack() throws {
+  let bench = try Bench()
+  let posts = "id,user_id,text,date,hidden\n1,7,a,2021-04-01,\n2,7,b,2021-04-02,\n3,8,c,2021-04-03,\n"
+  let deleted = try #require(try bench.run(posts).first).postID
+  bench.options.platform.eachDeletion = { take in [Bond.Target.post(deleted), .user(8)].forEach(take) }
+  #expect(
+    try bench.run(files: ["users.csv": "id,handle\n8,leaver\n", "posts.csv": posts]).map(\.action) == [.post(text: "b")]
+  )
+  #expect(try bench.run(posts.replacing("01,", with: "01,t")).texts == ["b"], "a filter may hide a deleted post")
+}
+
+@Test func erasureLeavesOnlyTheHashOfAHandle() throws {
+  let bench = try Bench()
+  try bench.run("id,handle\n8,leaver\n", as: "users.csv")
+  try ImportErasure.run(ledger: bench.path) { $0(8) }
+  #expect(try Array(Data(contentsOf: URL(filePath: bench.path))).firstRange(of: Array("leaver".utf8)) == nil)
+  #expect(try bench.run("user_handle,target_id\nleaver,9\n", as: "blocks.csv").map(\.user) == [8])
+}
+
+@Test func aFollowerOfAPrivateAccountIsRemovedOnlyIfThatIsStated() throws {
+  let bench = try Bench()
+  func run(_ row: String) throws -> [Event] {
+    try bench.run(files: [
+      "users.csv": "id,is_private\n7,t\n8,f\n9,f\n",
+      "follows.csv": "user_id,target_id,date,hidden,deleted\n9,7,2021-04-01,,\n" + row,
+    ])
   }
-  #expect(try run(["profiles.csv": "id,handle,bio\n7,ada,"]) == [.profile([.handle: "ada"])])
-  for _ in 0..<2 {
-    #expect(try run(["users.csv": "id,name,bio,picture\n7,Ada,,"]) == [.profile([.name: "Ada", .bio: ""])])
-  }
+  let first = try run("8,7,2021-04-02,,\n")
+  bench.store(first + [Event(id: EventID(atLeast: bench.options.now), user: 7, .acceptFollower(5))])
+  #expect(
+    try !run("").types.contains(.removeFollower) && bench.plan.notes.first?.contains("no longer have: 1.") == true)
+  #expect(try run("8,7,2021-04-02,t,\n").isEmpty && bench.answers == ["--remove-missing-followers"])
+  let deletions = try run("8,7,2021-04-02,,t\n").filter { $0.type == .removeFollower }
+  bench.options.removesMissingFollowers = true
+  let removals = try run("").filter { $0.type == .removeFollower }
+  #expect(removals.map(\.other) == [8] && removals == deletions)
+  #expect(first.allSatisfy { $0.id.milliseconds < removals.first?.id.milliseconds ?? 0 }, "no import undoes it")
 }
 
-@Test func aRowWithoutAProfileLeavesTheName() throws {
-  let bench = Bench()
-  _ = try bench.run("id,name\n7,Ada", as: "users.csv")
-  #expect(try bench.run("id,banned\n7,f\n8,f", as: "users.csv").map(\.user) == [8])
+// MARK: - Changes
+
+private func post(_ text: String, _ attachments: String = "") -> String {
+  "id,user_id,text,date,attachments\n1,7,\(text),2021-04-01,\(attachments)"
 }
 
-@Test func withoutItsLedgerAnImportStillTakesBackPostsAndTheirAuthors() throws {
-  let stored = try Bench().run(posts("removed", ["f", "f", "f"])).map(\.postID)
-  let bench = Bench()
-  bench.options.platform.eachImportedPost = { stored.forEach($0) }
-  #expect(try bench.run(posts("removed", ["f", "t"])).map(\.action) == [.post(text: "p1"), .delete(stored[1])])
-  #expect(bench.plan.notes.contains { $0.contains("import.db") })
-  _ = try bench.run(posts("removed", ["f", "t", "t", "t"]))
-  #expect(bench.log.map(\.action) == [.delete(stored[1]), .delete(stored[2]), .post(text: "p1")])
-  #expect(try bench.run("id,banned\n7,f", as: "users.csv").isEmpty, "the name stays")
-  #expect(try bench.run("id,banned\n7,t", as: "users.csv").map(\.type) == [.suspend])
+@Test func aChangedRowBecomesAnEditOnce() throws {
+  let bench = try Bench()
+  let first = try #require(try bench.run(post("door code", "[1]")).first).postID
+  try bench.run(post("ring", "[1]"))
+  #expect(
+    bench.log.last?.action == .edit(first, text: "ring") && bench.log.last?.id.milliseconds == first.id.milliseconds)
+  #expect(try bench.run(post("ring", "[1]")).types == [.post])
+  try bench.run(post("ring"))
+  #expect(bench.log.last?.attachments == Array("null".utf8))
 }
 
-@Test func withoutItsLedgerAnImportPublishesNoUserThatMayHaveBeenHidden() throws {
-  let stored = try Bench().run(files: ["users.csv": "id,banned\n8,t", "posts.csv": posts("lang", ["en"])]).filter {
-    $0.type == .post
-  }.map(\.postID)
-  let (bench, later) = (Bench(), "id,user_id,text,date\n2,7,known,2021-05-01\n3,8,unknown,2021-05-02")
-  bench.options.platform.eachImportedPost = { stored.forEach($0) }
-  for _ in 0..<2 { #expect(try bench.run(later).texts == ["known"]) }
-  #expect(try bench.run(files: ["users.csv": "id,banned\n8,f", "posts.csv": later]).texts == ["known", "unknown"])
+@Test(arguments: [false, true]) func thePlatformsTextDecidesWhenTheLedgerIsWrong(_ isEditedThere: Bool) throws {
+  let bench = try Bench()
+  let first = try #require(try bench.run(post("ring")).first).postID
+  let edited = isEditedThere ? first.id.milliseconds + 1 : nil
+  bench.options.platform.contents = { _ in [first: ("door code", nil, edited)] }
+  #expect(try bench.run(post("ring")).types.contains(.edit) == !isEditedThere)
 }
 
-@Test func withoutItsLedgerAnImportPublishesNoFollowerOfAnUnknownUser() throws {
-  let stored = try Bench().run(posts("lang", ["en"])).map(\.postID)
-  let (bench, follows) = (Bench(), "user_id,target_id\n7,8")
-  bench.options.platform.eachImportedPost = { stored.forEach($0) }
-  #expect(try bench.run(files: ["follows.csv": follows, "likes.csv": "user_id,post_id\n7,1"]).isEmpty)
-  #expect(bench.rejections.count == 2 && bench.rejections.allSatisfy { $0.contains("import.db") })
-  #expect(try bench.run(files: ["users.csv": "id,banned\n8,f", "follows.csv": follows]).map(\.type) == [.follow])
-}
-
-@Test func aLikeOfACommentTakesNoLikeOfAPostBack() throws {
-  let bench = Bench()
-  _ = try bench.run(posts("lang", ["en"]))
-  bench.options.takeOnly(["Post"], of: "like:post_type")
-  let likes = "user_id,post_type,post_id,deleted\n8,Post,1,f\n9,Comment,1,f\n6,Comment,1,t"
-  #expect(try bench.run(likes, as: "likes.csv").map(\.type) == [.like])
-}
-
-@Test func aBioThatAnyFileStillHasStays() throws {
-  let bench = Bench()
-  _ = try bench.run(files: ["users.csv": "id,name,bio\n7,Ada,rain", "profiles.csv": "id,bio\n7,rain"])
-  _ = try bench.run(files: ["users.csv": "id,name,bio\n7,Ada,", "profiles.csv": "id,bio\n7,rain"])
+@Test func anEmptiedFieldIsRemovedUnlessAnotherRowHasIt() throws {
+  let bench = try Bench()
+  try bench.run("id,name,bio\n7,Ada,rain\n", as: "users.csv")
+  try bench.run(files: ["users.csv": "id,name,bio\n7,Ada,\n", "more/users.csv": "id,bio\n7,rain\n"])
   #expect(bench.log.map(\.action) == [.profile([.name: "Ada"]), .profile([.bio: "rain"])])
+  #expect(
+    try bench.run("id,name,bio\n7,Ada,\n", as: "users.csv").map(\.action) == [.profile([.name: "Ada", .bio: ""])])
+  #expect(try bench.run("id,banned\n7,f\n8,f\n", as: "users.csv").map(\.user) == [8], "the name stays")
 }
 
-@Test func aFutureTimeInAnUnknownColumnDeletesNothing() throws {
-  let bench = Bench()
-  _ = try bench.run(posts("lang", ["en"]))
-  #expect(try bench.run(posts("show_date", ["2099-01-01"])).isEmpty)
-  #expect(bench.rejections.first?.contains("--column show_date=ignore") == true)
-}
-
-@Test func aRowAboutAnotherTableStillHidesItsAuthor() throws {
-  let bench = Bench()
-  bench.options.takeOnly(["Post"], of: "comment:post_type")
-  let comment = #"{"id":1,"author":{"id":7,"banned":true},"post_id":1,"post_type":"Photo","date":"2021-04-01"}"#
-  #expect(try bench.run(files: ["comments.jsonl": comment, "posts.csv": posts("lang", ["en"])]).types == [.suspend])
-  #expect(bench.plan.questions.isEmpty)
-}
-
-@Test(arguments: [false, true]) func aLostOrOldLedgerIsNoticedWithoutPostsThatHaveIDs(_ isOld: Bool) throws {
-  let bench = Bench()
-  if isOld { try LedgerFile(path: bench.path, isCopy: false).run("INSERT INTO fact VALUES ('imported')") }
-  bench.options.platform.eachImportedUser = { $0(7) }
-  #expect(try bench.run("user_id,text,date\n7,known,2021-05-01\n8,left out,2021-05-02").texts == ["known"])
+@Test func aColumnThatHidRowsIsDroppedOnlyIfThatIsStated() throws {
+  let bench = try Bench()
+  try bench.run(posts("hidden", ["t"]))
+  #expect(try bench.run(onePost).isEmpty && bench.answers == ["--column hidden=ignore"])
+  for mapping in [",hidden,ignore,,,", ""] {
+    try bench.map(mapping)
+    #expect(try bench.run(onePost).texts == ["p1"])
+  }
 }

@@ -16,7 +16,9 @@ struct ExportCheck {
 
   private var aboutPrivacy: [Question] {
     let publishes = files.contains { $0.liveTypes.contains(where: \.publishes) }
-    guard publishes, !options.mapping.isAllPublic, !ledger.accounts.ofAnybody.contains(.statesPrivacy) else { return [] }
+    guard publishes, !options.mapping.isAllPublic, !ledger.accounts.ofAnybody.contains(.statesPrivacy) else {
+      return []
+    }
     let text = "no file says who is private. Add the users, with a column that is mapped to is_private"
     return [Question(nil, text, answers: [.init("all-public", if: "your app has no private accounts")])]
   }
@@ -53,7 +55,8 @@ struct ExportCheck {
           try ledger.file.run("DELETE FROM mark_column WHERE type = ? AND key = ?", type.rawValue, key)
           continue
         }
-        let text = "the column could hide a \(type.rowName) in an earlier import, and is missing. Export the file with it"
+        let text =
+          "the column could hide a \(type.rowName) in an earlier import, and is missing. Export the file with it"
         questions.append(Question(file.name, column: key, text, answers: [.ignoring(key, if: "it hides nothing now")]))
       }
       // Every import states privacy anew.

@@ -47,7 +47,8 @@ struct RowCheck {
       throw Question(file.name, line: row.line, "\(mistake.reason). The line hides something, so correct or remove it")
     }
     if row.type == .edit, let column = row.hiddenBy {
-      throw Question(file.name, line: row.line, column: column.name, "an edit cannot hide its post. Mark the post's row")
+      throw Question(
+        file.name, line: row.line, column: column.name, "an edit cannot hide its post. Mark the post's row")
     }
   }
 

@@ -95,7 +95,8 @@ final class Withdrawal {
 
   /// Call it until it returns none.
   func nextDeletions() throws -> [Event] {
-    let next: StaticString = "DELETE FROM leaving_post WHERE id IN (SELECT id FROM leaving_post LIMIT 2000) RETURNING id"
+    let next: StaticString =
+      "DELETE FROM leaving_post WHERE id IN (SELECT id FROM leaving_post LIMIT 2000) RETURNING id"
     return try ledger.file.all(next).compactMap { PostID($0) }.map { post in
       try ledger.posts.noteDeleted(post)
       return .imported(post.id.opposite(at: options.now), post.author, .delete(post))

@@ -74,7 +74,8 @@ final class Restrictions {
     var kept = 0
     try accounts.forEach(withAnyOf: Standing.locked.union(.wasSuspended)) { user, standing in
       guard !standing.contains(.isGone) else { return }
-      let isPardoned = standing.contains([.wasSuspended, .hasRow]) && standing.isDisjoint(with: [.isBanned, .isDeleted])
+      let isPardoned =
+        standing.contains([.wasSuspended, .hasRow]) && standing.isDisjoint(with: [.isBanned, .isDeleted])
       let isPublicNow = standing.isLocked && !standing.contains(.isPrivate)
       let isUnlocked = try standing.isLocked && options.platform.isUnlockedByOwner(user)
       if isUnlocked { try accounts.add(.isUnlockedByOwner, to: user) }

@@ -39,7 +39,9 @@ final class Column {
   /// Options win over the mapping file, and a line that names more wins over one that names less.
   private static func decisive(_ lines: [Mapping.Line], for name: String) -> [Mapping.Line] {
     func rank(_ line: Mapping.Line) -> Int {
-      [line.number == nil, line.column == name, !line.file.isEmpty, line.type != nil].reduce(0) { 2 * $0 + ($1 ? 1 : 0) }
+      [line.number == nil, line.column == name, !line.file.isEmpty, line.type != nil].reduce(0) {
+        2 * $0 + ($1 ? 1 : 0)
+      }
     }
     let stated = lines.filter { $0.meaning != nil }
     let highest = stated.map(rank).max()

@@ -6,7 +6,9 @@ package enum MappingDraft {
 
   private static let usualNames: [Field: [String]] = [
     .id: ["uuid", "app_id", "_id.$oid"],
-    .user: ["account_id", "actor_id", "creator_id", "person_id", "from_user_id", "blocker_id", "muter_id", "post_author"],
+    .user: [
+      "account_id", "actor_id", "creator_id", "person_id", "from_user_id", "blocker_id", "muter_id", "post_author",
+    ],
     .target: ["followed_id", "following_id", "target_account_id", "to_user_id", "blocked_id", "muted_id"],
     .post: ["status_id", "tweet_id"],
     .parent: ["in_reply_to_id", "in_reply_to_status_id", "reply_to_id", "parent_comment_id", "comment_parent"],

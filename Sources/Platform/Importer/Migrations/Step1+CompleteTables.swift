@@ -19,7 +19,8 @@ extension LedgerMigrations {
       "fact": "text TEXT PRIMARY KEY",
     ]
     let isOfFirstRelease =
-      try connection.integer("SELECT group_concat(name) = 'post' FROM sqlite_master WHERE name IN ('post', 'fact')") == 1
+      try connection.integer("SELECT group_concat(name) = 'post' FROM sqlite_master WHERE name IN ('post', 'fact')")
+      == 1
     for (name, columns) in tables {
       try connection.execute("CREATE TABLE IF NOT EXISTS \(name)(\(columns)) WITHOUT ROWID")
     }
