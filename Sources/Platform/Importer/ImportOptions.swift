@@ -70,7 +70,8 @@ package struct ImportOptions: Sendable {
 
   /// A file with exactly the name of a type, such as `posts.csv`, needs no other statement of it.
   func settings(of file: String) -> FileSettings {
-    let stem = file.lastPathStep.split(separator: ".", maxSplits: 1).first.map(String.init) ?? ""
+    let name = file.lastPathStep
+    let stem = String(name[..<(name.lastIndex(of: ".") ?? name.endIndex)])
     let type = types.single[file] ?? mapping.type(ofRowsIn: file) ?? types.all ?? EventType(rowName: stem)
     return FileSettings(type: type, format: formats[file], header: headers[file], null: nulls[file])
   }

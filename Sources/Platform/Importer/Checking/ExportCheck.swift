@@ -26,16 +26,14 @@ struct ExportCheck {
   private var aboutMissingColumns: [Question] {
     options.mapping.lines.filter(\.needsColumn).flatMap { line -> [Question] in
       let named = files.filter { line.isAbout(file: $0.name) }
-      // A file without rows publishes nothing, and in JSON it has no columns either.
-      let lacking = named.filter { file in
-        !file.counts.isEmpty && !file.mapper.columns.all.contains { line.isAbout(column: $0.name) }
-      }
+      let lacking = named.filter { file in !file.mapper.columns.all.contains { line.isAbout(column: $0.name) } }
       let origin = line.number.map { "line \($0) of \(options.mapping.name)" } ?? "an option"
       if line.file.isEmpty ? lacking.count == named.count : named.isEmpty {
         let text = "\(origin) maps this column, but no file\(line.file.isEmpty ? "" : " named \(line.file)") has it"
         return [Question(nil, column: line.column, text + ". Add that file, or correct the mapping")]
       }
-      return (line.file.isEmpty ? [] : lacking).map { file in
+      // A file without rows publishes nothing, and in JSON it has no columns either.
+      return lacking.filter { !line.file.isEmpty && !$0.counts.isEmpty }.map { file in
         let text = "the column is missing, but \(origin) maps it. Export the file with it"
         return Question(file.name, line: file.mapper.columns.all.first?.line, column: line.column, text)
       }

@@ -35,7 +35,8 @@ struct Draft {
     case .comment:
       let thread = try row[.post] == nil ? nil : Self.reference(.post, .post, in: row)
       hashedReference = thread?.id
-      about = try parentComment() ?? Self.reference(.post, .post, in: row)
+      guard let parent = try parentComment() ?? thread else { throw Mistake("post_id: is missing") }
+      about = parent
     case .like, .unlike, .share, .unshare, .edit, .delete:
       // A like of a comment may also name the comment's post.
       let isOfComment = row[.comment] != nil

@@ -71,7 +71,8 @@ package struct Mapping: Sendable {
   /// Adds a `--public` or a `--hidden`.
   package mutating func list(_ values: String, of column: String, arePublic: Bool) {
     var line = Self.line(forOption: column)
-    line[keyPath: arePublic ? \.publicValues : \.hiddenValues] = Self.values(in: values)
+    line.publicValues = arePublic ? Self.values(in: values) : []
+    line.hiddenValues = arePublic ? [] : Self.values(in: values)
     lines.append(line)
   }
 

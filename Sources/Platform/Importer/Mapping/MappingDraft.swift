@@ -54,6 +54,7 @@ package enum MappingDraft {
       let seen = values[column.index] ?? []
       if column.hasMembers || !column.hasName, seen.allSatisfy(\.isEmpty) { continue }
       var stated = column.lines.filter { $0.meaning != nil || $0.listsValues }
+      if stated.contains(where: { $0.number == nil && $0.meaning != nil }) { stated.removeAll { $0.number != nil } }
       var remark = ""
       if stated.isEmpty {
         let documented = Field(documented: column.name)

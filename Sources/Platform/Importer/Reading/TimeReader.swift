@@ -52,7 +52,8 @@ struct TimeReader {
     isUTC = settings.zone == "UTC"
     order = settings.order
     statedFormat = settings.format
-    for (name, month) in settings.language.map({ ZoneCalendar.monthNames(in: $0) }) ?? [] {
+    guard let language = settings.language else { return }
+    for (name, month) in ZoneCalendar.monthNames(in: language) {
       englishMonths[name.lowercased().filter(\.isLetter)] = Self.months[month - 1]
     }
   }
