@@ -34,6 +34,8 @@ struct FileSettings {
   var header: [String]?
   /// The word for a missing value. Empty if there is none.
   var null: String?
+  /// Whether a row may leave out its last cells, as one that people type does.
+  var allowsShortRows = false
 }
 
 /// What the user has stated about an import.

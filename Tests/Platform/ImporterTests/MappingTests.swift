@@ -36,7 +36,7 @@ func aMappedColumnThatIsMissingStopsTheImport(_ line: String) throws {
   #expect(try bench.run(posts("review", ["0", "2", value])).isEmpty)
   #expect(bench.questions.first?.hasPrefix("posts.csv: line 4: “review”: “\(value.isEmpty ? "NULL" : value)”") == true)
   bench.options.mapping.list(value.isEmpty ? "NULL" : value, of: "Review", arePublic: true)
-  #expect(try bench.run(posts("review", ["0.0", "2", value])).texts == ["p1", "p3"] && bench.hidden == 1)
+  #expect(try bench.run(posts("review", ["0.0", "2E+00", value])).texts == ["p1", "p3"] && bench.hidden == 1)
 }
 
 @Test(arguments: [
@@ -131,7 +131,8 @@ func onlyTheExactNameOfATypeStatesIt(_ name: String) throws {
 }
 
 @Test(arguments: [
-  (",xq,privat,", "line 2: meaning: “privat”"), (",xq,ignore,0", "takes no values"), (",xq,,0,1", "Put quotes"),
+  (",xq,privat,", "line 2: meaning: “privat”"), (",xq,ignore,0", "takes no values"), (",approved,hidden", "cut off"),
+  (",xq,,0,1", "Put quotes"),
   ("posts.csv,*,all_public,", "without a file"), ("posts.csv,,text,", "column: is empty"), ("", "no lines"),
 ])
 func aMistakeInTheMappingIsNamed(_ lines: String, _ words: String) {

@@ -2,7 +2,8 @@ import Social
 
 /// The `Standing` of every account that the ledger, the platform or the files name.
 final class Accounts {
-  private static let maximumCached = 250_000
+  /// Just below the size at which the dictionary would double.
+  private static let maximumCached = 98_000
 
   private let file: LedgerFile
   private var cache: [UserID: Standing] = [:]

@@ -14,12 +14,19 @@ extension Mapping {
     self.init()
     name = source.name
     let columns = Columns(source.name, Self.header.map { Line(column: $0, meaning: .ignore) })
-    try RecordReader(source, FileSettings(format: .csv), columns).forEach { record in
+    try RecordReader(source, FileSettings(format: .csv, allowsShortRows: true), columns).forEach { record in
       guard Set(columns.all.map(\.name.columnKey)).isSuperset(of: Self.header.prefix(3)) else {
         throw Question(name, "it has no header with file, column and meaning. Draft one with --write-columns")
       }
       do throws(Mistake) {
-        try add(record.cells.get(), number: record.line)
+        let cells = try record.cells.get()
+        try add(cells, number: record.line)
+        // Without its values, a column such as `approved` would mean the opposite.
+        if record.isUnterminated, cells.count < columns.all.count, let last = lines.last,
+          last.meaning?.takesValues == true, !last.listsValues
+        {
+          throw Mistake("the file may be cut off here. End this line with a line break if it is complete")
+        }
       } catch {
         throw Question(name, line: record.line, error.reason)
       }

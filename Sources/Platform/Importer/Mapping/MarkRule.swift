@@ -23,9 +23,11 @@ struct MarkRule {
     isEmptyPublic = isAllPublic || !(field == .userIsPrivate || field == .isPrivate && type == .profile)
   }
 
-  /// The spelling in which values are compared. `NULL` stands for an empty one.
+  /// The spelling in which values are compared. `NULL` stands for an empty one, and a spreadsheet's `2E+00` for 2.
   static func plain(_ value: String) -> String {
     let text = value.lowercased()
+    let isScientific = text.utf8.contains(UInt8(ascii: "+")) && text.utf8.first?.isDigit == true
+    if isScientific, let number = Double(text).flatMap({ Int32(exactly: $0) }) { return "\(number)" }
     return text == "null" ? "" : text.withoutZeroFraction
   }
 

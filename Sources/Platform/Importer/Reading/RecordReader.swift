@@ -57,7 +57,7 @@ final class RecordReader {
       splitter = JSONSplitter(ifItBegins: piece, settings.format, columns)
     }
     if splitter == nil {
-      splitter = try TableSplitter(TableHeader(in: piece, names: settings.header, columns), settings.format, columns)
+      splitter = try TableSplitter(TableHeader(in: piece, names: settings.header, columns), settings, columns)
     }
     return try splitter?.split(piece, isLast: file.isAtEnd)
   }

@@ -10,8 +10,10 @@ final class TableSplitter: RecordSplitter {
   private var bytesToSkip: Int
   /// Spreadsheets add and drop empty columns at the end.
   private let namedCount: Int
+  private let allowsShortRows: Bool
 
-  init(_ header: TableHeader, _ format: FileFormat?, _ known: Columns) throws {
+  init(_ header: TableHeader, _ settings: FileSettings, _ known: Columns) throws {
+    let format = settings.format
     let names = header.names.filter { !$0.isEmpty }
     if let twice = Dictionary(grouping: names, by: { $0.lowercased() }).filter({ $1.count > 1 }).keys.min() {
       throw Question(known.file, line: header.line, "the header has \(twice.quoted) twice. Rename one of these columns")
@@ -26,6 +28,7 @@ final class TableSplitter: RecordSplitter {
       separator: header.separator, format: format ?? .csv, trimsSpaces: header.isPadded, firstLine: header.line + 1)
     escapes = format == .text || format == .mysql ? BackslashEscapes(separator: header.separator) : nil
     bytesToSkip = header.end
+    allowsShortRows = settings.allowsShortRows
     namedCount = header.names.lastIndex { !$0.isEmpty }.map { $0 + 1 } ?? 0
   }
 
@@ -35,7 +38,7 @@ final class TableSplitter: RecordSplitter {
     do {
       var records = try parser.parse(escapes?.disguise(bytes) ?? bytes).compactMap(record)
       if isLast, let row = try parser.finish().first, var last = try record(row) {
-        last.isUnterminated = row.cells.count == namedCount && row.cells.last?.isQuoted == false
+        last.isUnterminated = row.cells.count <= namedCount && row.cells.last?.isQuoted == false
         records.append(last)
       }
       return records
@@ -60,7 +63,7 @@ final class TableSplitter: RecordSplitter {
       throw Question(
         file, line: row.line, "its backslashes can be read in several ways", answers: answers([.csv, .text, .mysql]))
     }
-    guard lastFilled < columns.count, row.cells.count >= namedCount else {
+    guard lastFilled < columns.count, row.cells.count >= namedCount || allowsShortRows else {
       let advice = row.cells.count > namedCount ? ". Put quotes around a text that has the separator" : ""
       let mistake = Mistake("it has \(row.cells.count) fields, but the header has \(namedCount)\(advice)")
       return Record(line: row.line, cells: .failure(mistake))
