@@ -76,6 +76,12 @@ def test_imports_publish_nothing_and_undo_nobody(start_cluster, tmp_path, loses_
     site.send({"type": "unlock", "user_id": 1}, {"type": "unsuspend", "user_id": 9, "target_id": 2, "reason": "appeal"})
     assert (site.texts(1, 4), site.texts(2, 4)) == (["my own words"], ["sorry"])
 
+    site.send({"type": "profile", "user_id": 3, "bio": "my own"})
+    load(users="id,name,bio,is_private,banned\n3,Friend,,f,f\n")
+    site.send()
+    user = site.gateway.get("/v1/users/3")["user"]
+    assert (user["name"], user["bio"]) == ("Friend", "my own")
+
     users, newer = "id,is_private,banned\n30,t,\n31,f,\n32,f,\n", FOLLOWS + "31,30,2021-03-05\n"
     older = newer + "32,30,2021-03-05\n"
     load(users=users, follows=older, posts=POSTS + "30,30,diary,2021-03-05\n")

@@ -38,7 +38,7 @@ final class ImportFile {
 
   /// Reads the well-formed rows again.
   func eachRow(_ body: (Row) throws -> Void) throws {
-    try reader().forEach { record in
+    try reader().eachRecord { record in
       if let row = try? mapper.row(record) { try body(row) }
     }
   }

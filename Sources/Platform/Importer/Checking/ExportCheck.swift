@@ -65,7 +65,7 @@ struct ExportCheck {
     return questions
   }
 
-  /// A shortened id names another user or post. In a like, or in a follow of a public account, it lets nobody read more.
+  /// A shortened id names another user or post. In a like, or a follow of a public account, that publishes nothing.
   private func aboutOpenIDs() throws -> [Question] {
     let hidesUsers = !ledger.accounts.ofAnybody.isDisjoint(with: Standing.locked.union(.hidden))
     let hidesAnything = hidesUsers || ledger.posts.hasHidden || files.contains { $0.has(EventType.block) }

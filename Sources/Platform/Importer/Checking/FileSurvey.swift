@@ -40,7 +40,7 @@ final class FileSurvey {
   private func read() throws {
     file.counts = []
     let reader = file.reader()
-    try reader.forEach { record in
+    try reader.eachRecord { record in
       file.isJSON = reader.isJSON
       var type = file.mapper.columns.all.contains(where: \.isType) ? nil : file.settings.type
       do {

@@ -16,11 +16,11 @@ final class Accounts {
     let sources: [(sql: StaticString, fact: Standing)] = [
       ("INSERT INTO account SELECT id, ? FROM member", .isMember),
       (
-        "INSERT INTO account SELECT id, ?1 FROM private_user WHERE true ON CONFLICT DO UPDATE SET standing = standing | ?1",
+        "REPLACE INTO account SELECT id, ? | ifnull(standing, 0) FROM private_user LEFT JOIN account USING (id)",
         .wasLocked
       ),
       (
-        "INSERT INTO account SELECT id, ?1 FROM hidden_user WHERE true ON CONFLICT DO UPDATE SET standing = standing | ?1",
+        "REPLACE INTO account SELECT id, ? | ifnull(standing, 0) FROM hidden_user LEFT JOIN account USING (id)",
         .wasSuspended
       ),
     ]

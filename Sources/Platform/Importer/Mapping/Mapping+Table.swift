@@ -14,7 +14,7 @@ extension Mapping {
     self.init()
     name = source.name
     let columns = Columns(source.name, Self.header.map { Line(column: $0, meaning: .ignore) })
-    try RecordReader(source, FileSettings(format: .csv, allowsShortRows: true), columns).forEach { record in
+    try RecordReader(source, FileSettings(format: .csv, allowsShortRows: true), columns).eachRecord { record in
       guard Set(columns.all.map(\.name.columnKey)).isSuperset(of: Self.header.prefix(3)) else {
         throw Question(name, "it has no header with file, column and meaning. Draft one with --write-columns")
       }

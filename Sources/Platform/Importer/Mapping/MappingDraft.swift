@@ -75,7 +75,7 @@ package enum MappingDraft {
   /// By the index of their column.
   private static func firstValues(_ reader: RecordReader) throws -> [Int: [String]] {
     var values: [Int: [String]] = [:]
-    try reader.forEach { record in
+    try reader.eachRecord { record in
       for cell in (try? record.cells.get()) ?? [] {
         let seen = values[cell.column.index] ?? []
         guard seen.count <= shownValueCount, !seen.contains(cell.value) else { continue }

@@ -29,7 +29,7 @@ extension LedgerMigrations {
     // 0.4 had no private accounts, and left their users out.
     try connection.execute(
       """
-      INSERT OR IGNORE INTO member SELECT id FROM user WHERE 'lacks unnamed' IN fact AND id NOT IN (SELECT id FROM hidden_user)
+      INSERT OR IGNORE INTO member SELECT id FROM user WHERE 'lacks unnamed' IN fact
         UNION SELECT substr(id, 1, length(id) - 37) FROM post WHERE 'lacks unnamed' IN fact;
       INSERT OR IGNORE INTO private_user SELECT id, '' FROM hidden_user
         WHERE cause IN ('isprivate', 'private', 'protected') AND 'tells the log' NOT IN fact

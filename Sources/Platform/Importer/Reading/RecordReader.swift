@@ -62,7 +62,7 @@ final class RecordReader {
     return try splitter?.split(piece, isLast: file.isAtEnd)
   }
 
-  func forEach(_ body: (Record) throws -> Void) throws {
+  func eachRecord(_ body: (Record) throws -> Void) throws {
     while let records = try next() { try records.forEach(body) }
   }
 }
