@@ -68,7 +68,8 @@ def test_the_guides_commands_export_from_postgresql(start_cluster, tmp_path):
         csv.writer(file, quoting=csv.QUOTE_ALL).writerows(enumerate(texts, 1))
     tables = f"""
         CREATE TABLE users(id int, username text, display_name text, is_private bool, banned bool);
-        INSERT INTO users VALUES (1, 'ada', 'NULL', false, false), (2, 'bo', NULL, true, false), (3, 'cy', '', false, true);
+        INSERT INTO users VALUES (1, 'ada', 'NULL', false, false),
+            (2, 'bo', NULL, true, false), (3, 'cy', '', false, true);
         CREATE TABLE posts(id int, body text, user_id int DEFAULT 1, deleted_at timestamptz,
             created_at timestamptz DEFAULT '2021-03-05 14:04:05.25Z');
         \\copy posts(id, body) FROM '{tmp_path}/texts' (FORMAT csv)
@@ -91,5 +92,6 @@ def test_the_guides_commands_export_from_postgresql(start_cluster, tmp_path):
     posts = [event for event in events if event["type"] == "post"]
     assert [post["text"] for post in posts] == texts
     assert {int(post["id"][:13].replace("-", ""), 16) for post in posts} == {1_614_953_045_250}
-    assert {event["user_id"]: event.get("name") for event in events if "handle" in event} == {1: "NULL", 2: None, 3: None}
+    names = {event["user_id"]: event.get("name") for event in events if "handle" in event}
+    assert names == {1: "NULL", 2: None, 3: None}
     assert {"lock", "suspend", "accept_follower"} <= {event.get("means", event["type"]) for event in events}

@@ -31,6 +31,7 @@ private let savedForms: [String] = [
     + "2.0;7;second;3/25/2021;;\n",
   "id\tuser_id\ttext\tcreated_at\tparent_id\n1\tada\t\(quotedText)\t05.03.2021 14:04:05\t0\n2\t7\tsecond\t44280\tNULL\n",
   clean.replacing(",", with: ", ").replacing(",  ", with: ", "), objects.joined(separator: "\r\n\r\n"),
+  "// Posts\n" + objects.joined(separator: "\n"),
   "[\n" + objects.joined(separator: ",\n").replacing(",\"", with: ",\n  \"") + "\n]",
 ]
 

@@ -89,7 +89,7 @@ final class Conversion {
     if found != nil, !draft.type.publishes { return found }
     if try ledger.posts.isHidden(app) { throw Mistake.hidden }
     guard let found else { return nil }
-    if try ledger.posts.isDeleted(found) || ledger.accounts.standing(of: found.author).isHidden { throw Mistake.hidden }
+    if try ledger.posts.isDeleted(found) || ledger.accounts.isHidden(found.author) { throw Mistake.hidden }
     return found
   }
 

@@ -39,6 +39,10 @@ final class Accounts {
     return standing
   }
 
+  func isHidden(_ user: UserID) throws -> Bool {
+    try !ofAnybody.isDisjoint(with: .hidden) && standing(of: user).isHidden
+  }
+
   func add(_ facts: Standing, to user: UserID) throws {
     ofAnybody.formUnion(facts)
     try change(user) { $0.union(facts) }

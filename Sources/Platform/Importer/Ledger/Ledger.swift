@@ -63,7 +63,7 @@ final class Ledger {
   /// Whether the event's account or post was deleted on the platform. The consumers would ignore it, and erasure would
   /// have to remove it from the log again.
   func isOutdated(_ event: Event) throws -> Bool {
-    if try accounts.standing(of: event.user).contains(.isGone) { return true }
+    if accounts.ofAnybody.contains(.isGone), try accounts.standing(of: event.user).contains(.isGone) { return true }
     let post = event.type == .share ? event.postID : event.writing?.post ?? event.removal?.post
     return try post.map(posts.isGone) ?? false
   }

@@ -9,6 +9,8 @@ final class JSONSplitter: RecordSplitter {
   /// With one object in each line, a mistake in one cannot affect the next.
   private let isByLine: Bool
   private var text: [UInt8] = []
+  /// The members of the last object. The next one usually has the same, which spares the look-ups.
+  private var lastCells: [Cell] = []
   private var line = 1
   private var isInArray = false
   /// PostgreSQL's `COPY` doubles each backslash, so its output has no single one.
@@ -17,12 +19,14 @@ final class JSONSplitter: RecordSplitter {
 
   /// Nil if the text does not begin like JSON.
   init?(ifItBegins start: [UInt8], _ format: FileFormat?, _ columns: Columns) {
-    let firstLine = start.drop { $0 <= 0x20 }.prefix(4096).prefix { $0 != 0x0a }.filter { $0 > 0x20 }
-    let opening = String(decoding: firstLine.prefix(2), as: UTF8.self)
-    guard opening.hasPrefix("{") || ["[", "[{", "[]"].contains(opening) else { return nil }
+    let lines = start.prefix(4096).split(separator: 0x0a).map { $0.filter { $0 > 0x20 } }.filter { !$0.isEmpty }
+    let opening = String(decoding: lines.first?.prefix(2) ?? [], as: UTF8.self)
+    isByLine = !["{", "[", "[{", "[]"].contains(opening)
+    // A comment may stand above the objects. Inside a CSV text, their quotes would be doubled.
+    let hasObject = lines.prefix(5).contains { $0.starts(with: #"{""#.utf8) && !$0.starts(with: #"{"""#.utf8) }
+    guard !isByLine || opening.hasPrefix("{") || hasObject else { return nil }
     self.columns = columns
     self.format = format
-    isByLine = opening.hasPrefix("{") && opening != "{"
   }
 
   func split(_ piece: [UInt8], isLast: Bool) throws -> [Record] {
@@ -88,6 +92,7 @@ final class JSONSplitter: RecordSplitter {
     } catch let error as EventError {
       return Record(line: line, cells: .failure(Mistake(error.description)))
     }
+    lastCells = cells
     return Record(line: line, cells: .success(cells))
   }
 
@@ -108,7 +113,9 @@ final class JSONSplitter: RecordSplitter {
     members.reserveCapacity(8)
     try JSONMembers.each(in: object) { members.append(($0, $1, $2)) }
     for (name, value, isString) in members {
-      let column = try columns.named(depth == 1 ? name : prefix + name, line: line)
+      let path = depth == 1 ? name : prefix + name
+      let likely = cells.count < lastCells.count ? lastCells[cells.count].column : nil
+      let column = try likely.flatMap { $0.name == path ? $0 : nil } ?? columns.named(path, line: line)
       if isString {
         cells.append(Cell(column: column, value: value, form: .jsonString))
       } else if value.utf8.first == UInt8(ascii: "{"), column.opensObjects, depth < Self.maximumDepth {

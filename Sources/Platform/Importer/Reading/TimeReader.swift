@@ -137,8 +137,9 @@ struct TimeReader {
     let digits = text.utf8.prefix(while: \.isDigit)
     let rest = text.utf8[digits.endIndex...]
     guard rest.isEmpty || ".,".utf8.contains(rest.first ?? 0) && rest.dropFirst().allSatisfy(\.isDigit),
-      let whole = Int64(Substring(digits))
+      digits.count <= 19
     else { return nil }
+    guard let whole = Int64(exactly: digits.reduce(UInt64(0)) { 10 * $0 + UInt64($1 - 48) }) else { return nil }
     let fraction = rest.isEmpty ? 0 : Double("0." + String(Substring(rest.dropFirst()))) ?? 0
     switch digits.count {
     case 5:

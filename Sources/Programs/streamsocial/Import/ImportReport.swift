@@ -34,13 +34,13 @@ final class ImportReport {
     for item in output.events {
       let type = item.event.type
       types[type, default: 0] += 1
-      if type == .post || type == .comment, !item.isPrivate,
-        samples.count(where: { $0.event.type == type }) < Self.samplesOfEachType
-      {
-        samples.append(item)
-      }
-      if type == .lock || type == .suspend || type == .accountDeleted, types[type, default: 0] <= Self.namedAccounts {
-        restricted[type, default: []].append(item.event.user)
+      switch type {
+      case .post, .comment:
+        guard samples.count < 2 * Self.samplesOfEachType, !item.isPrivate else { break }
+        if samples.count(where: { $0.event.type == type }) < Self.samplesOfEachType { samples.append(item) }
+      case .lock, .suspend, .accountDeleted:
+        if types[type, default: 0] <= Self.namedAccounts { restricted[type, default: []].append(item.event.user) }
+      default: break
       }
     }
   }
