@@ -9,7 +9,6 @@ struct GroupLagTests {
   private var health = ClusterHealth(bootstrapServers: "127.0.0.1:9092")
   private var book = AlertBook()
   private var logStart: Int64 = 0
-  private var hasCommit = true
   /// The timestamp of every record. Nil if none has been fetched.
   private var writtenAt: Int64?
   private var row = GroupView(name: "", progress: .unknown, since: 0)
@@ -25,8 +24,7 @@ struct GroupLagTests {
     group.awaitsTurn = committed == nil
     group.positions = committed?.enumerated().map { partition, offset in
       let unread = writtenAt.map { UnreadRecord(offset: max(offset, logStart), timestamp: $0, isCommitted: true) }
-      return .init(
-        topic: "user-actions", partition: Int32(partition), committed: offset, unread: unread, hasCommit: hasCommit)
+      return .init(topic: "user-actions", partition: Int32(partition), committed: offset, unread: unread)
     }
     for _ in 0..<seconds {
       var observation = cluster.next()
@@ -61,17 +59,6 @@ struct GroupLagTests {
     #expect(row.lagMilliseconds == 3_601_000)
     pass(at: [20])
     #expect(row.lagMilliseconds == nil)
-  }
-
-  @Test mutating func aMemberThatHasNeverCommittedStallsAtTheLogsStart() {
-    (logStart, hasCommit) = (4_000, false)
-    pass(17, at: [0])
-    #expect(row.progress == .stalled && row.lag == 6_000 && row.missed == 0 && row.committedPartitions == 0)
-    #expect(row.stuck?.committed == nil && row.stuck?.unreadOffset == 4_000)
-    #expect(firing.contains { $0.name == "GroupStalled" && $0.action.contains("never committed") })
-    hasCommit = true
-    pass(at: [10_000])
-    #expect(row.progress == .ok && row.consumedPerSecond ?? 0 == 0)
   }
 
   @Test mutating func deletedRecordsAreMissedAndNoLag() {
