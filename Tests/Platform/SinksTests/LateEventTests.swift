@@ -117,21 +117,6 @@ extension World {
   }
 }
 
-@Test(arguments: Store.allCases) func rowsFromBeforeTheFirstReleaseTellOfAnImport(_ store: Store) throws {
-  let world = try World(store)
-  world.wait(hours: 2 * 365 * 24)
-  let actions: [Event.Action] = [.post(text: "a"), .profile([.name: ""]), .follow(9), .block(9)]
-  for (user, action) in zip(users(1...4), actions) {
-    var old = Event(id: EventID(atLeast: world.start), user: user, action)
-    old.isImported = true
-    try world.send(old)
-    try world.add(5, action)
-  }
-  var found: Set<UserID> = []
-  try world.reader.eachImportedUser { found.insert($0) }
-  #expect(found == [1, 2, 3], "a hidden user's blocks were imported, too")
-}
-
 @Test(arguments: Store.allCases) func aRetryOfAnErasedPostIsStillARetry(_ store: Store) throws {
   let world = try World(store)
   let post = try world.add(1, .post(text: Blank.text))

@@ -22,23 +22,6 @@ extension SocialReader {
     }
   }
 
-  /// Calls `take` with the users of whom an import has certainly published something, perhaps several times.
-  ///
-  /// Rows do not say that they were imported. But only an import can date one before the first release, or a handle long
-  /// before its arrival.
-  package func eachImportedUser(_ take: (UserID) -> Void) throws(DatabaseError) {
-    let startOf2026: Int64 = 1_767_225_600_000
-    let longestDelay = Event.longestDelay + RecordCheck.clockTolerance
-    try view { view throws(DatabaseError) in
-      let sql = """
-        SELECT user FROM profile WHERE stamp < \(startOf2026) OR stamp < since - \(longestDelay)
-        UNION SELECT user FROM post WHERE stamp < \(startOf2026)
-        UNION SELECT user FROM bond WHERE kind = \(bond: .follow) AND stamp < \(startOf2026)
-        """
-      try view.rows.scan(sql) { take($0.user(0)) }
-    }
-  }
-
   /// Calls `take` with every locked account, and the id of its `lock`.
   package func eachLock(_ take: ((user: UserID, id: EventID)) -> Void) throws(DatabaseError) {
     try view { view throws(DatabaseError) in
@@ -62,10 +45,6 @@ extension SocialReader {
     try view { view throws(DatabaseError) in
       try view.rows.scan("SELECT user, id FROM post WHERE app_id IS NULL") { $0.entry(0).map(take) }
     }
-  }
-
-  package func isActive(_ user: UserID) throws(DatabaseError) -> Bool {
-    try view { view throws(DatabaseError) in try !view.active(among: [user]).isEmpty }
   }
 
   /// An import's own `unlock` has the stamp 0.
