@@ -74,8 +74,10 @@ class SchemaRegistry:
                     self.answer(401, {"error_code": 401, "message": "Unauthorized"})
                 elif entry := registry.find(self.segments):
                     self.answer(200, entry)
-                else:
+                elif self.segments[0] == "schemas":
                     self.answer(404, {"error_code": 40403, "message": "Schema not found"})
+                else:
+                    self.answer(404, {"error_code": 404, "message": "HTTP 404 Not Found"})
 
             def do_POST(self) -> None:
                 body = json.loads(self.rfile.read(int(self.headers["Content-Length"])))

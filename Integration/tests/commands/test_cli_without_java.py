@@ -222,7 +222,7 @@ def test_a_profile_names_a_cluster_and_its_client_properties(cluster, topic, tmp
 
     call("profiles", "use", "test")
     saved = {"name": "test", "bootstrap_servers": cluster.bootstrap, "command_config": str(properties), "default": True}
-    assert json.loads(call("profiles", "list", "-o", "json")) == [saved]
+    assert json.loads(call("profiles", "list", "-o", "json")) == [saved | {"schema_registry": None}]
     assert topic in call("topics", "list")
     assert "there is no cluster in" in call("topics", "list", "--data-dir", missing)
     assert "there is no cluster in" in call("topics", "list", STREAMSOCIAL_CLUSTER=str(missing))

@@ -5,10 +5,13 @@ import decimal
 import importlib
 import itertools
 import json
+import os
 import pathlib
+import pty
 import struct
 import subprocess
 import sysconfig
+import urllib.error
 import urllib.parse
 import urllib.request
 
@@ -152,6 +155,23 @@ def test_all_types_of_avro_are_decoded(topic):
     assert sorted(topic.registry.reads) == ["/schemas/ids/1", "/schemas/ids/2"]
 
 
+def test_the_avro_schema_bytes_has_no_length(topic):
+    values = [b"hello", b"\x04hi", b""]
+    topic.write(*(topic.avro(schema, value) for schema in ("bytes", {"type": "bytes"}) for value in values))
+    assert [base64.b64decode(line["value"]) for line in topic.decoded()] == values * 2
+
+
+def test_a_union_names_its_branch_if_several_are_not_null(topic):
+    events = ["null", record("Created", id="int"), record("Cancelled", id="int"), "string"]
+    schema = record("shop.Log", events={"type": "array", "items": events}, last=["int", "Created"], note=["null", "int"])
+    written = [("shop.Created", {"id": 1}), None, ("shop.Cancelled", {"id": 2}), "x"]
+    topic.write(topic.avro(schema, {"events": written, "last": {"id": 3}, "note": 4}))
+    shown = [{"shop.Created": {"id": 1}}, None, {"shop.Cancelled": {"id": 2}}, {"string": "x"}]
+    (line,) = topic.decoded("--field", "events.shop.Cancelled.id=2")
+    assert line["value"] == {"events": shown, "last": {"shop.Created": {"id": 3}}, "note": 4}
+    assert topic.decoded("--field", "events.shop.Created.id=2") == []
+
+
 def test_avro_references_may_be_nested_and_shared(topic):
     def reference(schema, *references):
         subject = f"types/{schema['name']} ü"
@@ -186,6 +206,38 @@ def test_protobuf_is_decoded_with_imports_and_nested_types(topic, form):
         entry["schema"] = (pathlib.Path(sysconfig.get_path("purelib")) / name).read_text()
     assert [line.get("value", line) for line in topic.decoded()] == [as_json(message) for message in messages]
     assert [line["offset"] for line in topic.decoded("--value-contains", "<é>")] == [0]
+
+
+def test_nested_types_after_a_map_are_found_for_java_and_python(topic):
+    source = """syntax = "proto3"; message A {} message B { map<string, int32> m = 1;
+        message C { string s = 1; } message D { int32 n = 1; } message E { int32 e = 1; } }"""
+    schema = topic.registry.register("maps", {"schema": source, "schemaType": "PROTOBUF"})["id"]
+    text, number = b"\x0a\x01x", b"\x08\x07"
+    # Java numbers C, D and E from 0, and Python from 1.
+    cases = [(0, text, {"s": "x"}), (1, text, {"s": "x"}), (1, number, {"n": 7}), (3, number, {"e": 7})]
+    cases.append((2, number, {"e": 7}))
+    topic.write(*(struct.pack(">bI3b", 0, schema, 4, 2, 2 * index) + payload for index, payload, _ in cases))
+    *certain, ambiguous = lines = topic.decoded()
+    assert [line.get("value", line) for line in lines] == [value for _, _, value in cases]
+    assert not any("value_warning" in line for line in certain)
+    assert "shown as B.E, but may be B.D" in ambiguous["value_warning"]
+
+
+def test_pythons_serializer_counts_the_entry_of_a_map(topic):
+    file = descriptor_pb2.FileDescriptorProto(name="maps.proto", syntax="proto3")
+    outer = file.message_type.add(name="Outer")
+    outer.field.add(name="m", number=1, label="LABEL_REPEATED", type_name="MEntry")
+    entry = outer.nested_type.add(name="MEntry", options={"map_entry": True})
+    entry.field.add(name="key", number=1, type="TYPE_STRING")
+    entry.field.add(name="value", number=2, type="TYPE_INT32")
+    for name in "CD":
+        outer.nested_type.add(name=name).field.add(name=name.lower(), number=1, type="TYPE_STRING")
+    built = descriptor_pool.DescriptorPool().AddSerializedFile(file.SerializeToString()).message_types_by_name["Outer"]
+    c, d = (message_factory.GetMessageClass(built.nested_types_by_name[name]) for name in "CD")
+    written = [topic.protobuf(c(c="x")), topic.protobuf(d(d="y"))]
+    assert [value[5:8] for value in written] == [b"\4\0\2", b"\4\0\4"]
+    topic.write(*written)
+    assert [line.get("value", line) for line in topic.decoded()] == [{"c": "x"}, {"d": "y"}]
 
 
 def test_protobuf_has_the_types_that_serializers_do_not_register(topic):
@@ -249,10 +301,11 @@ def test_a_record_that_cannot_be_decoded_stays_bytes_and_reading_continues(topic
         good + b"\0": "longer than the schema allows",
         b"\0\0\0\x03\xe7abc": "schema 999: the registry",
         b"\0\0": "no complete schema id",
+        b"\0\xff\0\0\0": "schema id is negative",
         b"\xff\xfe": "magic byte",
         framed("string", b"\x01"): "a length is out of range",
         framed("string", huge): "a length is out of range",
-        framed("bytes", b"\x03"): "a length is out of range",
+        framed(record("Blob", data="bytes"), b"\x03"): "a length is out of range",
         framed("string", b"\x02\xff"): "not UTF-8",
         framed({"type": "enum", "name": "E", "symbols": ["A"]}, b"\x08"): "no symbol 4",
         framed(["null", "int"], b"\x08"): "union",
@@ -275,6 +328,89 @@ def test_a_record_that_cannot_be_decoded_stays_bytes_and_reading_continues(topic
     filtered = topic.consume("--schema-registry", topic.registry.url, "--field", "id=1", "-f", "%o")
     assert filtered.text == str(len(damaged) + 1) and f"{len(damaged)} records cannot be decoded" in filtered.error
     assert "no answer from the registry" in topic.decoded(url=f"http://127.0.0.1:{free_port()}")[-1]["value_error"]
+
+
+@pytest.mark.parametrize("fault", ["no answer from", "answered 401", "answered 404"])
+def test_no_filter_and_no_group_passes_a_record_while_the_registry_fails(cluster, topic, fault):
+    topic.write('{"id": 42}', topic.avro(ORDER, order(42)), topic.avro(ORDER, order(1)))
+    url = f"http://127.0.0.1:{free_port()}" if fault == "no answer from" else topic.registry.url
+    if fault == "answered 404":
+        url += "/wrong"
+    if fault == "answered 401":
+        topic.registry.authorization = "Bearer abc"
+    consume = (PROGRAM, "consume", topic.name, "-b", cluster.bootstrap, "-f", "%o", "--schema-registry", url)
+    wanted, filtered, whole = ("--field", "id=42"), ("-g", f"{topic.name}-a"), ("-g", f"{topic.name}-b")
+    for words in (wanted, wanted + filtered, whole):
+        ended = run(*consume, "-e", *words)
+        assert (ended.code != 0, ended.text) == (True, "0"), ended.error
+        assert f"stopped before {topic.name}-0 at offset 1" in ended.error and fault in ended.error
+    topic.registry.authorization = None
+    assert [line["offset"] for line in topic.decoded(*wanted, *filtered)] == [1]
+    assert [line["offset"] for line in topic.decoded(*whole)] == [1, 2]
+
+
+def test_a_worker_accepts_no_record_while_the_registry_fails(cluster, topic):
+    topic.write(topic.avro(ORDER, order(1)))
+    worker = (PROGRAM, "consume", topic.name, "-b", cluster.bootstrap, "--share-group", topic.name, "-n", 1)
+    ended = run(*worker, "--schema-registry", f"http://127.0.0.1:{free_port()}")
+    assert ended.code != 0 and ended.text == "" and "stopped before" in ended.error
+    assert json.loads(ok(*worker, "--schema-registry", topic.registry.url).text)["value"] == order(1)
+
+
+def test_the_dashboards_search_fails_with_the_registry(cluster, topic, tmp_path):
+    topic.write(topic.avro(ORDER, order(1)))
+    url = f"http://127.0.0.1:{free_port()}"
+    with Dashboard(cluster, tmp_path / "log", "--schema-registry", url, "--no-canary") as dashboard:
+        path = f"api/v1/topics/{topic.name}/messages"
+        assert "no answer from the registry" in dashboard.get(path)["messages"][0]["valueError"]
+        with pytest.raises(urllib.error.HTTPError) as refusal:
+            urllib.request.urlopen(f"{dashboard.address}{path}?field=id%3D1")
+        assert refusal.value.code == 502 and b"no answer from the registry" in refusal.value.read()
+
+
+def on_terminal(*words, **environment):
+    """The lines of stdout and stderr, which must fit into the terminal's buffer."""
+    ours, theirs = pty.openpty()
+    subprocess.run([PROGRAM, *words], stdout=theirs, stderr=theirs, env=os.environ | environment, timeout=60, check=True)
+    os.write(theirs, b"END")
+    shown = b""
+    while not shown.endswith(b"END"):
+        shown += os.read(ours, 4096)
+    os.close(ours)
+    os.close(theirs)
+    return shown.decode(errors="replace").splitlines()[:-1]
+
+
+def test_a_terminal_gets_one_hint_for_records_with_a_schema(cluster, topic):
+    topic.write("text", bytes(8), topic.avro(ORDER, order(1)), topic.avro(ORDER, order(2)))
+    shown = on_terminal("consume", topic.name, "-e", "-b", cluster.bootstrap)
+    (hint,) = [line for line in shown if line.startswith("hint:")]
+    assert "at offset 2" in hint and "--schema-registry URL" in hint
+    assert topic.consume().error == ""
+    assert "--schema-registry URL" in topic.consume("--field", "id=1").error
+
+
+def test_a_profiles_registry_changes_a_pipe_only_on_request(cluster, topic, tmp_path):
+    topic.write(topic.avro(ORDER, order(1)), topic.avro(ORDER, order(2)))
+    topic.registry.authorization = "Bearer abc"
+    token = tmp_path / "token"
+    token.write_text("abc\n")
+    home = {"XDG_CONFIG_HOME": str(tmp_path)}
+    create = (PROGRAM, "profiles", "create", "shop", "-b", cluster.bootstrap, "--schema-registry")
+    assert "stores no password" in run(*create, topic.registry.url.replace("://", "://a:b@"), **home).error
+    ok(*create, topic.registry.url, "--schema-registry-token-file", token, **home)
+    assert topic.registry.url in ok(PROGRAM, "profiles", "list", **home).text
+    consume = ("consume", topic.name, "-e", "--profile", "shop")
+    original = topic.consume().text.splitlines()
+    assert ok(PROGRAM, *consume, **home).text.splitlines() == original
+    assert ok(PROGRAM, *consume, "--field", "id=2", **home).text.splitlines() == original[1:]
+    decoded = ok(PROGRAM, *consume, "--decode", **home).text.splitlines()
+    assert list(map(json.loads, decoded))[1]["value"] == order(2)
+    assert on_terminal(*consume, **home) == decoded
+    assert "add --decode" in on_terminal(*consume, "-f", "%o\\n", **home)[0]
+    token.unlink()
+    assert "--no-decode" in run(PROGRAM, *consume, "--decode", **home).error
+    assert on_terminal(*consume, "--no-decode", **home) == original
 
 
 def test_only_original_bytes_can_be_produced_again(cluster, registry, topic):
@@ -327,6 +463,9 @@ def test_up_saves_the_registry_and_hides_its_password(start_cluster, registry):
         f"http://127.0.0.1:{cluster.ports.dashboard}/api/v1/topics/{topic.name}/messages"
     ) as answer:
         assert json.loads(json.load(answer)["messages"][0]["value"]) == order(1)
+    consume = ("consume", topic.name, "-e", "--data-dir", cluster.directory)
+    assert json.loads(on_terminal(*consume)[0])["value"] == order(1)
+    assert ok(PROGRAM, *consume).out == topic.consume().out
 
 
 def test_consume_and_the_dashboard_select_the_same_records(cluster, topic, tmp_path):
@@ -347,7 +486,10 @@ def test_consume_and_the_dashboard_select_the_same_records(cluster, topic, tmp_p
         ([("field", "id=1")], [0, 2]),
         ([("field", "tags=big")], [0, 1]),
         ([("field", ".customer.name=Ada")], [0]),
+        ([("field", "$.customer.name=Ada")], [0]),
         ([("field", "tags.0=big")], [1]),
+        ([("field", "$.tags[0]=big")], [1]),
+        ([("field", "$.items[*].sku=1")], [2]),
         ([("field", "items.sku=1")], [2]),
         ([("field", "a.b.c=null")], [2]),
         ([("field", "id=1"), ("key", "k")], [0]),

@@ -105,11 +105,17 @@ struct cprotobuf_schema {
     return pool.BuildFileCollectingErrors(file.mapped(), &error);
   }
 
-  const Descriptor *type(const int32_t *indexes, size_t count) const {
+  /// Never the entry of a map, which is no record's type.
+  const Descriptor *type(const int32_t *indexes, size_t count, bool counts_map_entries) const {
     const Descriptor *found = nullptr;
     for (const int32_t *index = indexes; index < indexes + count; index++) {
-      if (*index < 0 || *index >= (found ? found->nested_type_count() : root->message_type_count())) return nullptr;
-      found = found ? found->nested_type(*index) : root->message_type(*index);
+      std::vector<const Descriptor *> types;
+      for (int place = 0; place < (found ? found->nested_type_count() : root->message_type_count()); place++) {
+        const Descriptor *type = found ? found->nested_type(place) : root->message_type(place);
+        if (counts_map_entries || !type->options().map_entry()) types.push_back(type);
+      }
+      if (*index < 0 || size_t(*index) >= types.size() || types[*index]->options().map_entry()) return nullptr;
+      found = types[*index];
     }
     return found;
   }
@@ -149,10 +155,17 @@ char *cprotobuf_build(cprotobuf_schema *schema, const char *name) {
   return schema->root && error.text.empty() ? nullptr : strdup(error.text.c_str());
 }
 
-cprotobuf_result cprotobuf_decode(cprotobuf_schema *schema, const int32_t *indexes, size_t index_count,
-                                  const void *bytes, size_t length, size_t fields_max) {
-  const Descriptor *type = schema->type(indexes, index_count);
-  if (!type) return failure("the schema has no message type with these indexes");
+const void *cprotobuf_type(cprotobuf_schema *schema, const int32_t *indexes, size_t count, bool counts_map_entries) {
+  return schema->type(indexes, count, counts_map_entries);
+}
+
+char *cprotobuf_name(const void *type) {
+  return strdup(std::string(static_cast<const Descriptor *>(type)->full_name()).c_str());
+}
+
+cprotobuf_result cprotobuf_decode(cprotobuf_schema *schema, const void *message_type, const void *bytes, size_t length,
+                                  size_t fields_max) {
+  const auto *type = static_cast<const Descriptor *>(message_type);
   std::unique_ptr<Message> message(schema->factory.GetPrototype(type)->New());
   if (!message->ParseFromArray(bytes, int(length))) return failure("it is not a valid " + std::string(type->full_name()));
   FieldCounts counts;

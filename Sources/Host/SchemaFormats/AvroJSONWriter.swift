@@ -1,7 +1,6 @@
 import CAvro
 import JSON
 import Libc
-import Primitives
 
 /// Writes JSON while libavro reads a record.
 ///
@@ -87,9 +86,14 @@ extension AvroJSONWriter.Slot {
     return 0
   }
 
-  /// The branch takes the union's place.
+  /// The branch takes the union's place, unless it needs its name.
   func beginBranch(_ index: Int, _ child: Child) -> Int32 {
     guard type.children.indices.contains(index) else { return writer.refuse("a union has no branch \(index)") }
+    if !type.names.isEmpty, writer.types[type.children[index]].kind != AVRO_NULL {
+      writer.json.open("{")
+      writer.open.append((depth, "}"))
+      return beginElement(named: type.names[index], ofType: type.children[index], child)
+    }
     child?.pointee = writer.value(ofType: type.children[index], depth: depth)
     return 0
   }
@@ -115,22 +119,11 @@ extension AvroJSONWriter.Slot {
   func write(taking buffer: UnsafeMutablePointer<avro_wrapped_buffer_t>?) -> Int32 {
     defer { buffer?.pointee.free?(buffer) }
     let bytes = UnsafeRawBufferPointer(start: buffer?.pointee.buf, count: buffer?.pointee.size ?? 0)
-    guard type.kind == AVRO_STRING else {
-      return write(.string(type.decimalScale.flatMap { Self.decimal(bytes, scale: $0) } ?? Base64.text(bytes)))
-    }
+    guard type.kind == AVRO_STRING else { return write(.string(type.text(of: bytes))) }
     // The buffer ends with a zero.
     guard let text = String(validating: bytes.dropLast(), as: UTF8.self) else {
       return writer.refuse("a string is not UTF-8")
     }
     return write(.string(text))
-  }
-
-  /// Formats a big-endian two's complement. Nil if it has more than 128 bits.
-  private static func decimal(_ bytes: UnsafeRawBufferPointer, scale: Int) -> String? {
-    guard (1...16).contains(bytes.count), (0...100).contains(scale) else { return nil }
-    let number = bytes.reduce(Int128(bytes[0] < 0x80 ? 0 : -1)) { $0 &<< 8 | Int128($1) }
-    let short = String(number.magnitude)
-    let digits = String(repeating: "0", count: max(0, scale + 1 - short.count)) + short
-    return "\(number < 0 ? "-" : "")\(digits.dropLast(scale))\(scale > 0 ? "." : "")\(digits.suffix(scale))"
   }
 }

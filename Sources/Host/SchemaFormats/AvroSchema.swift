@@ -28,8 +28,13 @@ package final class AvroSchema: @unchecked Sendable {
 
   deinit { Self.library.withLock { _ in _ = avro_schema_decref(parsed) } }
 
-  /// Unions become their branch's value, bytes become base64, and decimals become strings such as "12.30".
+  /// Bytes become base64, and decimals become strings such as "12.30". A union becomes its branch's value, or
+  /// `{"NAME": value}` if several branches are not null.
   package func json(of bytes: ArraySlice<UInt8>) throws(SchemaError) -> [UInt8] {
+    // Confluent's serializers write the schema "bytes" without a length.
+    if types[root].kind == AVRO_BYTES {
+      return Array(bytes.withUnsafeBytes { JSON.string(types[root].text(of: $0)) }.text().utf8)
+    }
     let writer = AvroJSONWriter(types)
     let allocator = AvroAllocator(recordBytes: bytes.count)
     let failure: String? = Self.library.withLock { _ in

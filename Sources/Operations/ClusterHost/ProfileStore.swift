@@ -2,17 +2,20 @@ import CommandLineTool
 import JSON
 import Libc
 
-/// A name for a cluster's addresses and client properties.
+/// A name for a cluster's addresses, client properties and schema registry.
 package struct ClusterProfile: Sendable {
   package var name: String
   package var servers: String
   /// An absolute path. Nil for a cluster without TLS and authentication.
   package var commandConfig: String?
+  /// The options for its schema registry, by their names without dashes. Paths are absolute.
+  package var registryOptions: [String: String]
 
-  package init(name: String, servers: String, commandConfig: String?) {
+  package init(name: String, servers: String, commandConfig: String?, registryOptions: [String: String]) {
     self.name = name
     self.servers = servers
     self.commandConfig = commandConfig
+    self.registryOptions = registryOptions
   }
 }
 
@@ -50,7 +53,12 @@ package struct ProfileStore {
       let remedy = Shell.command("profiles delete \(Shell.word(name))")
       throw ClusterError(.environment, "\(path) is not a readable profile. Delete it, and create it again: \(remedy)")
     }
-    return ClusterProfile(name: name, servers: servers, commandConfig: json["command_config"]?.string)
+    var registryOptions: [String: String] = [:]
+    if case .object(let members)? = json["registry_options"] {
+      for (option, value) in members { registryOptions[option] = value.string }
+    }
+    return ClusterProfile(
+      name: name, servers: servers, commandConfig: json["command_config"]?.string, registryOptions: registryOptions)
   }
 
   package func save(_ profile: ClusterProfile) throws(ClusterError) {
@@ -60,7 +68,10 @@ package struct ProfileStore {
         "a profile's name has up to 100 letters, digits, dots, hyphens and underscores, and begins with a letter or "
           + "a digit; got “\(profile.name)”")
     }
-    let json: JSON = ["bootstrap_servers": profile.servers.json, "command_config": profile.commandConfig.json]
+    let json: JSON = [
+      "bootstrap_servers": profile.servers.json, "command_config": profile.commandConfig.json,
+      "registry_options": .object(profile.registryOptions.sorted { $0.key < $1.key }.map { ($0.key, $0.value.json) }),
+    ]
     try LocalFiles.makeDirectory(directory)
     try LocalFiles.write(json.text() + "\n", to: file(of: profile.name))
   }

@@ -91,7 +91,7 @@ extension MessageSearch {
     let next = try fetched.records(at: before.next..<end, maxUnfoldedBytes: Self.batchBytesMax) { record, _ in
       guard stretch.tally.scanned - before.tally.scanned < Self.recordsPerFetchMax, wantsMore(stretch) else { return false }
       stretch.tally.scanned += 1
-      switch inspector.inspect(RecordFields(record, partition: fetched.partition)) {
+      switch try inspector.inspect(RecordFields(record, partition: fetched.partition)) {
       case .rejected: break
       case .undecodable(let reason): stretch.tally.add(Tally(undecodable: .init(count: 1, reason: reason)))
       case .selected(let selected):

@@ -74,7 +74,7 @@ struct MessageSearch: Sendable {
         results.append((partition, count, found))
       } catch {
         // A partition without a leader must not hide the others, unless it is the only one requested.
-        if self.partition != nil || places.count == 1 { throw error }
+        if self.partition != nil || places.count == 1 || error is SchemaUnavailable { throw error }
         answer.complete = false
         answer.errors.append(.init(partition: partition, message: "\(error)"))
       }

@@ -6,7 +6,10 @@ package enum Decoding: Sendable {
   /// There is nothing to decode: it is null or text, or there is no registry.
   case plain
   case decoded(Decoded)
+  /// The record is damaged, or its schema does not exist or cannot be used.
   case failed(reason: String)
+  /// The registry has not delivered the schema, so a later attempt may succeed.
+  case unavailable(reason: String)
 
   package struct Decoded: Sendable {
     /// Valid JSON on one line.
@@ -14,12 +17,17 @@ package enum Decoding: Sendable {
     package var schema: SchemaID
     /// `avro`, `protobuf` or `json`.
     package var format: String
-    /// What the JSON lacks.
+    /// What the JSON lacks, or why it may be wrong.
     package var warning: String?
   }
 
   package var decoded: Decoded? { if case .decoded(let decoded) = self { decoded } else { nil } }
-  package var failure: String? { if case .failed(let reason) = self { reason } else { nil } }
+  package var failure: String? {
+    switch self {
+    case .failed(let reason), .unavailable(let reason): reason
+    case .plain, .decoded: nil
+    }
+  }
 }
 
 extension SchemaRegistry {
@@ -34,8 +42,12 @@ extension SchemaRegistry {
     var rest = (idHeader ?? bytes)[...]
     let id: SchemaID
     do { id = try SchemaID(takingFrom: &rest) } catch { return .failed(reason: error.description) }
+    let schema: Schema
+    do { schema = try self.schema(id) } catch {
+      let reason = "schema \(id): \(error.reason)"
+      return error.cause == .record ? .failed(reason: reason) : .unavailable(reason: reason)
+    }
     do {
-      let schema = try schema(id)
       var indexes: [Int32] = []
       if case .protobuf = schema { indexes = try Self.messageIndexes(takingFrom: &rest) }
       return .decoded(try Self.decode(idHeader == nil ? rest : bytes[...], schema, id, indexes))
@@ -51,9 +63,16 @@ extension SchemaRegistry {
     case .avro(let avro):
       return .init(json: try avro.json(of: payload), schema: id, format: "avro")
     case .protobuf(let protobuf):
-      let (json, unknown) = try protobuf.json(of: payload, indexes: indexes)
-      let warning = unknown == 0 ? nil : "fields that schema \(id) lacks are not shown: \(unknown)"
-      return .init(json: json, schema: id, format: "protobuf", warning: warning)
+      let message = try protobuf.message(of: payload, indexes: indexes)
+      var warnings: [String] = []
+      if let (chosen, other) = message.ambiguity {
+        warnings.append("it is shown as \(chosen), but may be \(other), because serializers number these differently")
+      }
+      if message.unknownFields > 0 {
+        warnings.append("fields that schema \(id) lacks are not shown: \(message.unknownFields)")
+      }
+      let warning = warnings.isEmpty ? nil : warnings.joined(separator: "; ")
+      return .init(json: message.json, schema: id, format: "protobuf", warning: warning)
     case .json:
       guard let text = String(validating: payload, as: UTF8.self) else { throw SchemaError("it is not UTF-8") }
       do { _ = try JSON(parsing: text) } catch { throw SchemaError(error.description) }

@@ -4,21 +4,25 @@ import JSON
 ///
 /// Dots separate the path's names. In an array, a number selects one element, and otherwise any element may match.
 package struct FieldCondition: Sendable {
-  private let path: Substring
+  /// The path as it was typed, because names may contain `$` and brackets, and with only dots if that differs.
+  private let paths: [Substring]
   private let text: String
   /// The value as JSON, if it is valid as such.
   private let literal: JSON?
 
-  /// Nil without a path or without `=`. The path may begin with a dot, as in jq.
+  /// Nil without a path or without `=`. The path may be written as in jq or JSONPath: `.items[].sku`, `$.items[0].sku`.
   package init?(_ condition: String) {
     guard let sign = condition.firstIndex(of: "=") else { return nil }
-    path = condition[..<sign].trimmingPrefix(".")
+    let typed = condition[..<sign].trimmingPrefix(".")
+    let dotted = String(typed).replacing(/\[(\d+)\]/) { ".\($0.1)" }.replacing(/\[\*?\]/, with: "")
+      .trimmingPrefix(/\$?\./)
+    paths = typed == dotted ? [typed] : [typed, dotted]
     text = String(condition[sign...].dropFirst())
     literal = try? JSON(parsing: text)
-    if path.isEmpty { return nil }
+    if dotted.isEmpty { return nil }
   }
 
-  func matches(_ json: JSON) -> Bool { matches(json, at: path) }
+  func matches(_ json: JSON) -> Bool { paths.contains { matches(json, at: $0) } }
 
   private func matches(_ json: JSON, at path: Substring) -> Bool {
     switch json {

@@ -17,6 +17,11 @@ package struct InspectedRecord: Sendable {
     return readable
   }
 
+  /// Throws if the registry is the reason why the key or the value is not decoded.
+  package func requireSchemas() throws(SchemaUnavailable) {
+    for case .unavailable(let reason) in [key, value] { throw SchemaUnavailable(reason: reason) }
+  }
+
   /// What `consume` prints. A decoded key or value comes with its schema, which makes `produce` refuse the line.
   package var json: String {
     var writer = JSONWriter()
@@ -37,7 +42,7 @@ package struct InspectedRecord: Sendable {
   ) {
     switch decoding {
     case .plain: writer.write(plain.0, plain.1)
-    case .failed(let reason):
+    case .failed(let reason), .unavailable(let reason):
       writer.write("\(name)_base64", .string(Base64.text(bytes ?? [])))
       writer.write("\(name)_error", .string(reason))
     case .decoded(let decoded):

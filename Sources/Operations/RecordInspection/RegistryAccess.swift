@@ -4,13 +4,23 @@ import WebClient
 
 /// The address of a schema registry with Confluent's REST API, and how to authenticate there.
 package struct RegistryAccess: Sendable {
-  /// A request has failed.
+  /// A schema could not be loaded.
   struct Failure: Error {
+    enum Cause {
+      /// The record names a schema that does not exist, or that cannot be used.
+      case record
+      /// The registry has not delivered this schema.
+      case request
+      /// Requests for other schemas would fail, too.
+      case registry
+    }
+
     var reason: String
-    /// Whether requests for other schemas would fail, too.
-    var isGeneral: Bool
+    var cause: Cause
   }
 
+  /// The `error_code` with which Confluent's API says that no schema has an id.
+  private static let schemaNotFound = 40403
   private static let timeout = Duration.seconds(5)
 
   /// Without user and password, so it may be shown.
@@ -53,13 +63,14 @@ package struct RegistryAccess: Sendable {
     request.answerBytesMax = 8 << 20
     let answer: WebRequest.Answer
     do { answer = try request.send(over: connections) } catch {
-      throw Failure(reason: "no answer from the registry \(url): \(error.reason)", isGeneral: true)
+      throw Failure(reason: "no answer from the registry \(url): \(error.reason)", cause: .registry)
     }
     let json = try? JSON(parsing: String(decoding: answer.body, as: UTF8.self))
     if answer.status == 200, let json { return json }
+    let isUnknown = json?["error_code"]?.integer == Self.schemaNotFound
     throw Failure(
       reason: "the registry \(url) answered \(answer.status): \(Self.explanation(of: answer, json))",
-      isGeneral: answer.status == 401 || answer.status == 429)
+      cause: isUnknown ? .record : [401, 429].contains(answer.status) ? .registry : .request)
   }
 
   private static func explanation(of answer: WebRequest.Answer, _ json: JSON?) -> String {

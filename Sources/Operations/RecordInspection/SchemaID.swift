@@ -13,7 +13,10 @@ package enum SchemaID: Hashable, Sendable, CustomStringConvertible {
     let id = bytes.prefix(length)
     bytes = bytes.dropFirst(length)
     if magic == 0 {
-      self = .number(id.reduce(0) { $0 << 8 | UInt32($1) })
+      let number: UInt32 = id.reduce(0) { $0 << 8 | UInt32($1) }
+      // A registry would answer as it does for a wrong URL.
+      guard number <= Int32.max else { throw SchemaError("its schema id is negative") }
+      self = .number(number)
     } else {
       let digits = id.enumerated().map { index, byte -> String in
         "\([4, 6, 8, 10].contains(index) ? "-" : "")\(byte < 16 ? "0" : "")\(String(byte, radix: 16))"

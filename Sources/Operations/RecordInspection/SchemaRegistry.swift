@@ -14,7 +14,7 @@ package final class SchemaRegistry: Sendable {
   private struct Cache {
     var schemas: [SchemaID: Schema] = [:]
     /// The entry without an id applies to all schemas that are not loaded yet.
-    var failures: [SchemaID?: (reason: String, until: ContinuousClock.Instant)] = [:]
+    var failures: [SchemaID?: (error: RegistryAccess.Failure, until: ContinuousClock.Instant)] = [:]
   }
 
   private static let cachedMax = 1000
@@ -28,10 +28,10 @@ package final class SchemaRegistry: Sendable {
   package init(_ access: RegistryAccess) { self.access = access }
 
   /// Blocks the calling thread if the schema is not cached.
-  func schema(_ id: SchemaID) throws(SchemaError) -> Schema {
+  func schema(_ id: SchemaID) throws(RegistryAccess.Failure) -> Schema {
     if let schema = cache.withLock({ $0.schemas[id] }) { return schema }
     let failures = cache.withLock { [$0.failures[id], $0.failures[nil]] }
-    for case let failure? in failures where failure.until > .now { throw SchemaError(failure.reason) }
+    for case let failure? in failures where failure.until > .now { throw failure.error }
     do {
       let schema = try load(id)
       cache.withLock { cache in
@@ -42,9 +42,9 @@ package final class SchemaRegistry: Sendable {
     } catch {
       cache.withLock { cache in
         if cache.failures.count >= Self.cachedMax { cache.failures = [:] }
-        cache.failures[error.isGeneral ? nil : id] = (error.reason, .now + Self.retryDelay)
+        cache.failures[error.cause == .registry ? nil : id] = (error, .now + Self.retryDelay)
       }
-      throw SchemaError(error.reason)
+      throw error
     }
   }
 
@@ -62,7 +62,7 @@ package final class SchemaRegistry: Sendable {
       default: throw SchemaError("its type is \(type.prefix(50))")
       }
     } catch {
-      throw .init(reason: "the schema cannot be used: \(error)", isGeneral: false)
+      throw .init(reason: "the schema cannot be used: \(error)", cause: .record)
     }
   }
 
@@ -73,10 +73,10 @@ package final class SchemaRegistry: Sendable {
     for reference in entry["references"]?.array ?? [] {
       guard let name = reference["name"]?.string, let subject = reference["subject"]?.string,
         let version = reference["version"]?.integer
-      else { throw .init(reason: "a reference lacks its name, subject or version", isGeneral: false) }
+      else { throw .init(reason: "a reference lacks its name, subject or version", cause: .request) }
       guard seen.insert(name).inserted else { continue }
       guard seen.count <= Self.referencesMax else {
-        throw .init(reason: "the schema has more than \(Self.referencesMax) references", isGeneral: false)
+        throw .init(reason: "the schema has more than \(Self.referencesMax) references", cause: .record)
       }
       // Records outlive the soft deletion of their schemas.
       let referenced = try access.get("subjects/\(Self.escaped(subject))/versions/\(version)?deleted=true")
@@ -87,7 +87,7 @@ package final class SchemaRegistry: Sendable {
 
   private static func text(of entry: JSON) throws(RegistryAccess.Failure) -> String {
     guard let text = entry["schema"]?.string else {
-      throw .init(reason: "the registry's response has no schema. Check the URL", isGeneral: false)
+      throw .init(reason: "the registry's response has no schema. Check the URL", cause: .request)
     }
     return text
   }

@@ -18,9 +18,10 @@ enum Profiles {
 
   static let create: Command = Command(
     "create", aliases: ["add"], summary: "Save a cluster's addresses and client properties under a name",
-    discussion: "The profile has the path of the --command-config file, and no copy of its secrets.",
+    discussion: "The profile has the paths of --command-config and the registry's files, and no copy of their secrets.",
     positionals: [name],
-    options: [SharedOptions.bootstrapServers.spec, SharedOptions.connectDirectory.spec, replace.spec],
+    options: [SharedOptions.bootstrapServers.spec, SharedOptions.connectDirectory.spec, replace.spec]
+      + RegistryOptions.options,
     examples: [
       Example("streamsocial profiles create prod -b kafka-1:9093 --command-config prod.properties", "a secure cluster")
     ]
@@ -35,7 +36,9 @@ enum Profiles {
       throw ClusterError(.notPossible, "profile \(name) exists. To overwrite it, add --replace")
     }
     try store.save(
-      ClusterProfile(name: name, servers: try SharedOptions.servers(arguments), commandConfig: CommandConfig.file))
+      ClusterProfile(
+        name: name, servers: try SharedOptions.servers(arguments), commandConfig: CommandConfig.file,
+        registryOptions: try RegistryOptions.forProfile(arguments)))
     Terminal.print("created \(name). Next: \(Shell.command("status --profile \(name)"))")
     return .success
   }
@@ -52,14 +55,18 @@ enum Profiles {
         [
           "name": profile.name.json, "bootstrap_servers": profile.servers.json,
           "command_config": profile.commandConfig.json, "default": (profile.name == standard).json,
+          "schema_registry": profile.registryOptions[RegistryOptions.url.spec.name].json,
         ]
       }
       Terminal.print(JSON.array(rows).text())
       return .success
     }
-    var table = Table(["PROFILE", "DEFAULT", "BOOTSTRAP SERVERS", "COMMAND CONFIG"])
+    var table = Table(["PROFILE", "DEFAULT", "BOOTSTRAP SERVERS", "COMMAND CONFIG", "SCHEMA REGISTRY"])
     for profile in profiles {
-      table.add([profile.name, profile.name == standard ? "*" : "", profile.servers, profile.commandConfig ?? "-"])
+      table.add([
+        profile.name, profile.name == standard ? "*" : "", profile.servers, profile.commandConfig ?? "-",
+        profile.registryOptions[RegistryOptions.url.spec.name] ?? "-",
+      ])
     }
     let advice = "There are no profiles. To create one: \(Shell.command("profiles create --help"))"
     Terminal.print(profiles.isEmpty ? advice : table.rendered())

@@ -29,9 +29,17 @@ typedef struct {
   size_t unknown_fields;
 } cprotobuf_result;
 
-/// Decodes a message of the built file. `indexes` select its type: one of the file's messages, then nested ones.
-cprotobuf_result cprotobuf_decode(cprotobuf_schema *_Nonnull schema, const int32_t *_Nullable indexes,
-                                  size_t index_count, const void *_Nullable bytes, size_t length, size_t fields_max);
+/// The message type that `indexes` select in the built file: one of its messages, then nested ones. NULL if there is
+/// none. It lives as long as the schema.
+const void *_Nullable cprotobuf_type(cprotobuf_schema *_Nonnull schema, const int32_t *_Nullable indexes, size_t count,
+                                     bool counts_map_entries);
+
+/// The full name of a message type. The caller frees it.
+char *_Nonnull cprotobuf_name(const void *_Nonnull type);
+
+/// Decodes a message of this type.
+cprotobuf_result cprotobuf_decode(cprotobuf_schema *_Nonnull schema, const void *_Nonnull message_type,
+                                  const void *_Nullable bytes, size_t length, size_t fields_max);
 
 #ifdef __cplusplus
 }

@@ -39,6 +39,7 @@ public enum CommandConfig {
     /// The option for suggested commands, with a leading space. Empty if the file comes from an environment variable.
     var words: String
     var servers: String?
+    var profile: ClusterProfile?
   }
   /// The file or the profile that the user named. Nil if there is none, or if it is the file in a cluster's directory.
   private static let choice = Mutex<Choice?>(nil)
@@ -51,6 +52,9 @@ public enum CommandConfig {
   /// The option for suggested commands, with a leading space. Empty if the file comes from an environment variable.
   public static var words: String { choice.withLock { $0?.words } ?? "" }
 
+  /// The profile of this command.
+  package static var profile: ClusterProfile? { choice.withLock { $0?.profile } }
+
   private static func choose(_ profile: ClusterProfile, _ arguments: Arguments) throws {
     var words = " --profile \(Shell.word(profile.name))"
     if arguments.has(option) { words += " --command-config \(Shell.word(arguments[option]))" }
@@ -58,7 +62,7 @@ public enum CommandConfig {
     unsetenv(variable)
     setenv(ProfileStore.variable, profile.name, 1)
     if let file = arguments.has(option) ? arguments[option] : profile.commandConfig { try use(file) }
-    choice.withLock { $0 = Choice(words: words, servers: profile.servers) }
+    choice.withLock { $0 = Choice(words: words, servers: profile.servers, profile: profile) }
   }
 
   private static func choose(_ arguments: Arguments, usual: ClusterPlace) throws {

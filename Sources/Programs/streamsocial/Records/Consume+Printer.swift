@@ -9,6 +9,10 @@ extension Consume {
   struct Printer: Sendable {
     private let format: RecordFormat?
     private let inspector: RecordInspector
+    private let printsDecoded: Bool
+    /// Whether a group will not get a printed record again.
+    private let commits: Bool
+    private var hint: String?
     private(set) var left: Int
     private var printed = 0
     private var checked = 0
@@ -26,8 +30,12 @@ extension Consume {
         throw UsageError("use only one of --format, --key-delimiter and --values", path: arguments.path)
       }
       left = arguments[number]
-      inspector = RecordInspector(
-        filter: try FilterOptions.filter(arguments), registry: try RegistryOptions.registry(arguments))
+      let filter = try FilterOptions.filter(arguments)
+      let decoding = try DecodingChoice(arguments, filter: filter)
+      inspector = RecordInspector(filter: filter, registry: decoding.registry)
+      printsDecoded = decoding.printsDecoded
+      hint = decoding.hint
+      commits = arguments.has(group) || arguments.has(shareGroup)
       do throws(RecordFormatError) {
         if arguments.has(keyDelimiter) {
           format = try RecordFormat(parsing: "%k\(arguments[keyDelimiter].replacing("%", with: "%%"))%v\\n")
@@ -48,7 +56,10 @@ extension Consume {
     mutating func print(_ records: [RecordFields], of total: Int64?) throws {
       var out: [UInt8] = []
       for record in records where left > 0 {
-        append(record, to: &out)
+        do { try append(record, to: &out) } catch {
+          try flush(&out)
+          throw error
+        }
         // Decoded records can be much larger than their batch.
         if out.count >= 1 << 20 { try flush(&out) }
       }
@@ -60,9 +71,11 @@ extension Consume {
     }
 
     /// Counts these records as printed. Those that the filter rejects have no text.
-    mutating func text(of records: [RecordFields]) -> [UInt8] {
+    ///
+    /// Throws if the registry fails. The records must then not be committed.
+    mutating func text(of records: [RecordFields]) throws -> [UInt8] {
       var out: [UInt8] = []
-      for record in records where left > 0 { append(record, to: &out) }
+      for record in records where left > 0 { try append(record, to: &out) }
       return out
     }
 
@@ -86,18 +99,22 @@ extension Consume {
       out.removeAll(keepingCapacity: true)
     }
 
-    private mutating func append(_ record: RecordFields, to out: inout [UInt8]) {
+    private mutating func append(_ record: RecordFields, to out: inout [UInt8]) throws {
       checked += 1
-      guard hasFilter || inspector.registry != nil else {
-        return append(record, json: RecordJSON.text(record), to: &out)
+      if let advice = hint, record.seemsToHaveSchema {
+        hint = nil
+        progress.clear()
+        Terminal.printError("hint: \(Self.place(of: record)) seems to be Avro, Protobuf or JSON Schema. \(advice)")
       }
-      switch inspector.inspect(record) {
+      guard hasFilter || printsDecoded else { return append(record, json: RecordJSON.text(record), to: &out) }
+      switch try inspect(record) {
       case .rejected: break
       case .undecodable(let reason):
         undecodable += 1
         if undecodable == 1 {
           warn("\(Self.place(of: record)) cannot be decoded, so the filter may miss it: \(reason)")
         }
+      case .selected where !printsDecoded: append(record, json: RecordJSON.text(record), to: &out)
       case .selected(let selected):
         // A text format has no place for these.
         for (name, decoding) in [("key", selected.key), ("value", selected.value)] where !isJSON {
@@ -107,6 +124,19 @@ extension Consume {
           if let warning = decoding.decoded?.warning { warn("the \(name) of \(Self.place(of: record)): \(warning)") }
         }
         append(selected.readable, json: selected.json, to: &out)
+      }
+    }
+
+    private func inspect(_ record: RecordFields) throws -> RecordInspector.Outcome {
+      do throws(SchemaUnavailable) {
+        let outcome = try inspector.inspect(record)
+        if commits, printsDecoded, case .selected(let selected) = outcome { try selected.requireSchemas() }
+        return outcome
+      } catch {
+        let next = commits ? "The group will continue with this record" : "The search is incomplete"
+        throw ClusterError(
+          .environment,
+          "stopped before \(Self.place(of: record)): \(error). \(next); run the command again when the registry works")
       }
     }
 

@@ -46,7 +46,9 @@ enum Consume {
 
       With --schema-registry, keys and values in Confluent's wire format are printed as JSON, which `produce` refuses.
       Those that cannot be decoded stay bytes, with the reason in key_error or value_error. Filters see the decoded
-      JSON, and a record must meet all of them. With --group, the records that they reject are committed, too.
+      JSON, and a record must meet all of them. With --group, the records that they reject are committed, too. If the
+      registry fails, a filter or a group stops before the record. A registry that the profile or `up` has saved serves
+      the filters, and decodes the output on a terminal or with --decode.
 
       With --share-group, any number of workers share the records, and JSON has their delivery_count. A new group begins
       with the oldest record, unless you give --offset end or it sets share.auto.offset.reset. Unless `groups config`
@@ -67,7 +69,7 @@ enum Consume {
       offset.spec, format.spec, keyDelimiter.spec, values.spec, partitions.spec, number.spec, exitAtEnd.spec,
       group.spec, shareGroup.spec, exec.spec, jobTimeout.spec, gracePeriod.spec, noDeadLetters.spec,
       fromBeginning.spec,
-    ] + SharedOptions.connection + FilterOptions.options + RegistryOptions.options,
+    ] + SharedOptions.connection + FilterOptions.options + RegistryOptions.options + DecodingChoice.options,
     examples: [
       Example("streamsocial consume posts", "new records, as they arrive"),
       Example("streamsocial consume posts -e", "all existing records"),

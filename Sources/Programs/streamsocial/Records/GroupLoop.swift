@@ -56,7 +56,12 @@ struct GroupLoop: Sendable {
       case .record(let record):
         ended.remove(record.partition)
         if try start.skips(record, consumer) { continue }
-        let text = printer.text(of: [Self.fields(record)])
+        let text: [UInt8]
+        do { text = try printer.text(of: [Self.fields(record)]) } catch {
+          output.finish(until: stop)
+          printer.finish()
+          throw error
+        }
         guard try output.write(text, of: record), printer.left > 0 else { break reading }
       case .end(_, let partition):
         try start.storeEnd(of: partition, consumer)

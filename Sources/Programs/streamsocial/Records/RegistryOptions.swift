@@ -4,7 +4,7 @@ import Libc
 import RecordInspection
 import Secrets
 
-/// The options for a schema registry, which `consume` and the dashboard share.
+/// The options for a schema registry, which `consume`, profiles and the dashboard share.
 enum RegistryOptions {
   static let url = Option.text(
     "schema-registry", "URL",
@@ -55,6 +55,40 @@ enum RegistryOptions {
       throw refusal("--\(key.spec.name) needs --\(certificate.spec.name)")
     }
     return SchemaRegistry(access)
+  }
+
+  /// The given options, checked, as a profile stores them.
+  static func forProfile(_ arguments: Arguments) throws -> [String: String] {
+    guard try registry(arguments) != nil else { return [:] }
+    guard RegistryAccess(url: arguments[url])?.authorization == nil else {
+      throw UsageError(
+        "a profile stores no password. Put USER:PASSWORD into a file, and give --\(credentials.spec.name) FILE",
+        path: arguments.path)
+    }
+    var values = [url.spec.name: arguments[url]]
+    for option in files where arguments.has(option) {
+      values[option.spec.name] = LocalFiles.fromRoot(arguments[option])
+    }
+    return values
+  }
+
+  /// The registry of the command's profile, or the one that `up` has saved for its cluster. Nil if there is none.
+  static func savedRegistry(_ arguments: Arguments) throws -> SchemaRegistry? {
+    let words = try savedValues(arguments).map { "--\($0.key)=\($0.value)" }
+    let command: Command = Command("", summary: "", options: options, examples: [])
+    guard case .run(_, let saved) = try Parser.parse(words, root: command) else { return nil }
+    return try registry(saved)
+  }
+
+  private static func savedValues(_ arguments: Arguments) throws -> [String: String] {
+    if let profile = CommandConfig.profile { return profile.registryOptions }
+    guard case .directory(let path) = SharedOptions.place(arguments) else { return [:] }
+    var cluster = ClusterOptions()
+    cluster.dataDirectory = path
+    let file = OptionsFile(of: cluster)
+    guard file.exists else { return [:] }
+    let saved = try file.read()
+    return options.reduce(into: [:]) { $0[$1.name] = saved.value(of: $1.name) }
   }
 
   /// Gives the `Authorization` for the first line of the option's file, also after the file has changed.

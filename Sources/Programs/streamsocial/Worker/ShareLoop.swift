@@ -48,10 +48,6 @@ struct ShareLoop: Sendable {
         "--exec prints no records, so it takes no --format, --key-delimiter or --values"
       ),
       (printer.hasFilter, "filters do not work with --share-group, because the other jobs would be accepted unseen"),
-      (
-        arguments.has(Consume.exec) && arguments.has(RegistryOptions.url),
-        "--exec gives its command the original bytes, so it takes no --schema-registry"
-      ),
     ]
     if let refusal = refusals.first(where: \.0) { throw UsageError(refusal.1, path: arguments.path) }
     if arguments.has(Consume.exec), try !JobCommand.hasValidSyntax(arguments[Consume.exec]) {
@@ -138,7 +134,11 @@ struct ShareLoop: Sendable {
     while printer.left > 0, !shutdown.hasBegun, !WorkerOutput.standard.hasLostReader {
       let records = try await take(atMost: min(printer.left, limit), worker)
       guard !records.isEmpty else { continue }
-      let text = printer.text(of: records.map(Self.fields))
+      let text: [UInt8]
+      do { text = try printer.text(of: records.map(Self.fields)) } catch {
+        await refund(records, worker)
+        throw error
+      }
       let isDelivered = try await process(records, worker) { try WorkerOutput.deliver(text, shutdown) }
       guard isDelivered else { return await refund(records, worker) }
       await acknowledge(records, as: .accept, worker)
