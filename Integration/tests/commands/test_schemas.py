@@ -157,13 +157,17 @@ def test_all_types_of_avro_are_decoded(topic):
 
 def test_the_avro_schema_bytes_has_no_length(topic):
     values = [b"hello", b"\x04hi", b""]
-    topic.write(*(topic.avro(schema, value) for schema in ("bytes", {"type": "bytes"}) for value in values))
+    for schema in ('"bytes"', '{"type": "bytes"}'):
+        serializer = AvroSerializer(topic.client, schema, conf=topic.settings())
+        topic.write(*(topic.serialize(serializer, value) for value in values))
     assert [base64.b64decode(line["value"]) for line in topic.decoded()] == values * 2
 
 
 def test_a_union_names_its_branch_if_several_are_not_null(topic):
     events = ["null", record("Created", id="int"), record("Cancelled", id="int"), "string"]
-    schema = record("shop.Log", events={"type": "array", "items": events}, last=["int", "Created"], note=["null", "int"])
+    schema = record(
+        "shop.Log", events={"type": "array", "items": events}, last=["int", "Created"], note=["null", "int"]
+    )
     written = [("shop.Created", {"id": 1}), None, ("shop.Cancelled", {"id": 2}), "x"]
     topic.write(topic.avro(schema, {"events": written, "last": {"id": 3}, "note": 4}))
     shown = [{"shop.Created": {"id": 1}}, None, {"shop.Cancelled": {"id": 2}}, {"string": "x"}]
@@ -371,7 +375,9 @@ def test_the_dashboards_search_fails_with_the_registry(cluster, topic, tmp_path)
 def on_terminal(*words, **environment):
     """The lines of stdout and stderr, which must fit into the terminal's buffer."""
     ours, theirs = pty.openpty()
-    subprocess.run([PROGRAM, *words], stdout=theirs, stderr=theirs, env=os.environ | environment, timeout=60, check=True)
+    subprocess.run(
+        [PROGRAM, *words], stdout=theirs, stderr=theirs, env=os.environ | environment, timeout=60, check=True
+    )
     os.write(theirs, b"END")
     shown = b""
     while not shown.endswith(b"END"):
