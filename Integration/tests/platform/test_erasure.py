@@ -162,6 +162,7 @@ def test_deleted_words_leave_every_file_and_all_answers_stay(start_cluster):
     # The import leaves a deleted account out. A replay brings a text back, which the second erasure must remove
     # together with the first edition.
     past = cluster.directory.with_name("past.jsonl")
+    past.write_text(past.read_text() + "\n")  # An unchanged file would not be read again.
     report = json.loads(machine.ok("import", past, "--all-public", "--as-of", "now", "-o", "json"))
     assert (report["stored"], report["already_deleted"]) == (1, 2)
     assert_erased(cluster.directory)

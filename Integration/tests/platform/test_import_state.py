@@ -61,7 +61,9 @@ def test_imports_publish_nothing_and_undo_nobody(start_cluster, tmp_path, loses_
 
     follows = FOLLOWS + "3,1,2021-03-05\n"
     load(users=USERS, follows=follows)
-    load("--all-public", posts=POSTS + "10,1,door code,2021-03-05\n11,2,watches,2021-03-05\n")
+    posts = POSTS + "10,1,door code,2021-03-05\n11,2,watches,2021-03-05\n"
+    assert "--all-public does not apply" in load("--all-public", posts=posts)["questions"][0]["question"]
+    load(users=USERS, posts=posts)
     assert (site.texts(1, 3), site.texts(1, 4), site.texts(2, 4)) == (["door code"], [], [])
     for handle in ("diary", "spam"):
         site.gateway.post({"type": "profile", "user_id": 4, "handle": handle}, status=409)
@@ -130,8 +132,9 @@ def test_only_a_newer_export_is_imported_again(start_cluster, tmp_path):
     assert site.run(*options, "--as-of", "2024-05-02", **tables).returncode == 0
     written = log()
     assert written.index("block") < written.index("secret")
-    again = site.run(*options, **tables)
-    assert again.returncode == 0 and json.loads(again.stdout)["already_stored"]
+    for time in ([], ["--as-of", "now"]):
+        again = site.run(*options, *time, **tables)
+        assert again.returncode == 0 and json.loads(again.stdout)["already_stored"]
     changed = POSTS + "1,1,other,2021-03-05\n"
     assert "--as-of now" in site.run(*options, posts=changed).stderr
     assert "is before the last" in site.run(*options, "--as-of", "2024-05-01", posts=changed).stderr

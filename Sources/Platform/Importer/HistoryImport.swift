@@ -16,13 +16,13 @@ package final class HistoryImport {
     package let event: Event
     /// The event's value for the log.
     package let value: [UInt8]
-    /// Whether only the followers of a private account may read it.
-    package let isPrivate: Bool
+    /// Whether a lock or a suspension hides it from strangers.
+    package let isHidden: Bool
 
-    init(_ event: Event, value: [UInt8]? = nil, isPrivate: Bool = false) {
+    init(_ event: Event, value: [UInt8]? = nil, isHidden: Bool = false) {
       self.event = event
       self.value = value ?? event.json
-      self.isPrivate = isPrivate
+      self.isHidden = isHidden
     }
 
     package var timeInUTC: String { TimeReader.inUTC(event.id.milliseconds) }
@@ -73,6 +73,12 @@ package final class HistoryImport {
       try options.platform.requireComplete()
       return !steps.isEmpty
     }
+    guard plan.isAlreadyStored, plan.questions.isEmpty, let asOf else { return }
+    // The files were still current then, so any other export from before is older.
+    try transaction {
+      try file.run("UPDATE last_import SET as_of = max(as_of, ?)", number: asOf)
+      return true
+    }
   }
 
   /// Whether the ledger knows an earlier import. One that a question has stopped leaves an empty ledger.
@@ -116,7 +122,9 @@ package final class HistoryImport {
   private func makePlan(_ files: [ImportFile], _ ledger: Ledger, asOf: Int64?, _ options: ImportOptions) throws {
     plan.questions = try files.flatMap { try FileSurvey($0, ledger).run() }
     plan.files = files.map(\.summary)
-    plan.notes += files.filter { $0.mapper.columns.all.isEmpty }.map { "\($0.name): it is empty" }
+    let questioned = Set(plan.questions.map(\.file))
+    let empty = files.filter { $0.mapper.columns.all.isEmpty && !questioned.contains($0.name) }
+    plan.notes += empty.map { "\($0.name): it is empty" }
     guard plan.questions.isEmpty else { return }
 
     let check = ExportCheck(files: files, ledger: ledger, options: options)

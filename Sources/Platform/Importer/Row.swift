@@ -49,17 +49,17 @@ struct Row {
   }
 
   mutating func note(_ mark: Field, isSet: Bool, by column: Column) {
-    let deletes = mark == .deleted || mark == .deletedAt
     guard type == .profile || mark == .userIsPrivate || mark == .userBanned else {
-      if isSet, deletes { deletedBy = column }
-      if isSet, !deletes { hiddenBy = column }
+      if isSet, mark.deletes { deletedBy = column }
+      if isSet, !mark.deletes { hiddenBy = column }
       return
     }
     if mark == .isPrivate || mark == .userIsPrivate {
       account.insert(isSet ? [.hasMarks, .statesPrivacy, .isPrivate] : [.hasMarks, .statesPrivacy])
       if isSet { lockedBy = column }
     } else {
-      account.insert(isSet ? [.hasMarks, deletes ? .isDeleted : .isBanned] : .hasMarks)
+      let fact: Standing = mark.deletes ? .isDeleted : mark == .hidden ? .isFiltered : .isBanned
+      account.insert(isSet ? [.hasMarks, fact] : .hasMarks)
       if isSet { suspendedBy = column }
     }
   }

@@ -45,6 +45,7 @@ func everyImportStatesWhoIsPrivate(_ users: String?) throws {
     "posts.csv": "id,user_id,text,date\n1,7,private,2021-03-01\n2,8,public,2021-03-02",
     "users.csv": "id,is_private\n7,t\n8,f",
   ]
+  bench.isInterrupted = true
   for _ in 0..<2 {
     #expect(try bench.run(files: files).texts == ["private", "public", "nice", "thanks"] && bench.hidden == 2)
   }
@@ -72,9 +73,21 @@ func noImportUnlocksOrUnsuspends(_ column: String, losesLedger: Bool) throws {
   let first = try Bench()
   let bench = try losesLedger ? Bench() : first
   bench.store(try first.run("id,\(column)\n7,t\n", as: "users.csv"))
-  #expect(try bench.run(onePost).types == (column == "banned" ? [] : [.post]))
+  #expect(try bench.run(onePost).isEmpty && bench.answers.isEmpty)
+  #expect(bench.questions.contains { $0.contains("--all-public does not apply") } == (column == "is_private"))
   let files: KeyValuePairs = ["users.csv": "id,\(column)\n7,f\n8,f\n", "follows.csv": "user_id,target_id\n8,7\n"]
   #expect(try Set(bench.run(files: files).types) == [.profile, .follow] && bench.plan.keptHidden == 1)
+}
+
+@Test(arguments: ["banned", "deleted"]) func aSuspendedAccountIsNotShownToStrangers(_ column: String) throws {
+  let bench = try Bench()
+  try bench.run("id,\(column)\n7,t\n", as: "users.csv")
+  for text in ["open", "edited"] {
+    let posts = onePost + "2,8,\(text),2021-04-02\n"
+    let comments = "id,user_id,post_id,text,date\n1,8,1,reply,2021-04-03\n"
+    try bench.run(files: ["users.csv": "id,\(column)\n7,f\n8,f\n", "posts.csv": posts, "comments.csv": comments])
+    #expect(bench.log.texts.contains("p1") && Set(bench.shown) == [text])
+  }
 }
 
 @Test func aRepeatedBanUndoesNoModeratorsDecision() throws {
@@ -87,7 +100,7 @@ func noImportUnlocksOrUnsuspends(_ column: String, losesLedger: Bool) throws {
 @Test func whatAnInterruptedImportHasNotWrittenComesFirstInTheNext() throws {
   let bench = try Bench()
   try bench.run("id,is_private,banned\n7,t,f\n8,f,t\n", as: "users.csv")
-  try bench.run(onePost)
+  try bench.run(posts("user_is_private", ["f"]))
   #expect(bench.log.types == [.lock, .suspend, .post])
 }
 

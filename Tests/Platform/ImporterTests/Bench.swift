@@ -13,6 +13,8 @@ final class Bench {
   var isInterrupted = false
   private(set) var rejections: [String] = []
   private(set) var hidden = 0
+  /// The texts that the last import has made visible to strangers.
+  private(set) var shown: [String] = []
   private(set) var plan = ImportPlan()
   /// The last import's events in the order of the log.
   private(set) var log: [Event] = []
@@ -45,6 +47,7 @@ final class Bench {
     if !outputs.isEmpty, !isInterrupted { try history.noteStored() }
     rejections = outputs.flatMap(\.rejections).sorted { $0.line < $1.line }.map { "\($0.line): \($0.reason)" }
     hidden = outputs.map(\.hidden).reduce(0, +)
+    shown = outputs.flatMap(\.events).filter { !$0.isHidden }.map(\.event).texts
     plan = history.plan
     log = try outputs.flatMap(\.events).map { try Event(json: $0.value) }
     return log.sorted { $0.id < $1.id }

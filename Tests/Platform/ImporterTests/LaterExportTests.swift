@@ -14,8 +14,20 @@ import Testing
   bench.isInterrupted = false
   #expect(try bench.run(onePost) == first)
   #expect(try bench.run(onePost, as: "copy/posts.csv").isEmpty && bench.plan.isAlreadyStored)
-  bench.options.asOf = "now"
-  #expect(try bench.run(onePost) == first)
+  for time in ["now", "2020-01-01"] {
+    bench.options.asOf = time
+    #expect(try bench.run(onePost).isEmpty && bench.plan.isAlreadyStored && bench.questions.isEmpty)
+  }
+}
+
+@Test func anUnchangedExportStillMovesTheTimeOn() throws {
+  let bench = try Bench()
+  for time in ["2024-05-01", "2024-07-01"] {
+    bench.options.asOf = time
+    try bench.run(onePost)
+  }
+  bench.options.asOf = "2024-06-01"
+  #expect(try bench.run(posts("deleted", ["t"])).isEmpty && bench.questions.first?.contains("2024-07-01") == true)
 }
 
 @Test func anotherExportStatesItsTimeAndAnOlderOneIsRefused() throws {
@@ -57,6 +69,26 @@ import Testing
   try bench.run(posts("review", ["0", "2"]))
   #expect(bench.log.map(\.action) == [.delete(stored[1].postID), .post(text: "p1")])
   #expect(try bench.run(posts("review", ["0", "0"])).texts == ["p1"], "a deleted post stays deleted")
+}
+
+@Test func aRowThatWasDeletedStaysOutButADraftMayBePublished() throws {
+  let bench = try Bench()
+  try bench.run(posts("deleted_at,hidden", ["2021-05-01,f", ",t"]))
+  let files: KeyValuePairs = [
+    "posts.csv": posts("deleted_at,hidden", [",f", ",f"]), "likes.csv": "user_id,post_id\n8,1\n",
+  ]
+  #expect(try bench.run(files: files).map(\.action) == [.post(text: "p2")] && bench.hidden == 2)
+}
+
+@Test func aFilterThatHidesPublishedUsersStopsTheImport() throws {
+  let bench = try Bench(mapping: ",confirmed_at,hidden,*,NULL,")
+  try bench.run("id,banned,confirmed_at\n1,f,2021\n2,f,2021\n3,f,\n4,f,2021\n", as: "users.csv")
+  let emptied = "id,banned,confirmed_at\n3,f,\n1,f,\n2,f,\n4,t,\n5,f,\n"
+  #expect(try bench.run(emptied, as: "users.csv").isEmpty)
+  #expect(bench.questions.first?.hasPrefix("users.csv: line 3: “confirmed_at”") == true)
+  #expect(bench.questions.first?.contains("published: 2.") == true)
+  try bench.map(",confirmed_at,banned,*,NULL,")
+  #expect(try bench.run(emptied, as: "users.csv").types.count { $0 == .suspend } == 5)
 }
 
 @Test func aDeletedLikeIsTakenBackUnlessAnotherRowHasIt() throws {
@@ -131,6 +163,7 @@ private func post(_ text: String, _ attachments: String = "") -> String {
 
 @Test func aChangedRowBecomesAnEditOnce() throws {
   let bench = try Bench()
+  bench.isInterrupted = true
   let first = try #require(try bench.run(post("door code", "[1]")).first).postID
   try bench.run(post("ring", "[1]"))
   #expect(
@@ -142,6 +175,7 @@ private func post(_ text: String, _ attachments: String = "") -> String {
 
 @Test(arguments: [false, true]) func thePlatformsTextDecidesWhenTheLedgerIsWrong(_ isEditedThere: Bool) throws {
   let bench = try Bench()
+  bench.isInterrupted = true
   let first = try #require(try bench.run(post("ring")).first).postID
   let edited = isEditedThere ? first.id.milliseconds + 1 : nil
   bench.options.platform.contents = { _ in [first: ("door code", nil, edited)] }
@@ -166,4 +200,11 @@ private func post(_ text: String, _ attachments: String = "") -> String {
     try bench.map(mapping)
     #expect(try bench.run(onePost).texts == ["p1"])
   }
+}
+
+@Test(arguments: ["deleted_at", "Held Back"]) func aLostColumnIsNamedAsItWasWritten(_ column: String) throws {
+  let bench = try Bench(mapping: ",\(column),deleted_at,,,")
+  try bench.run(posts(column, [""]))
+  try bench.map("")
+  #expect(try bench.run(onePost).isEmpty && bench.answers == ["--column \(column)=ignore"])
 }

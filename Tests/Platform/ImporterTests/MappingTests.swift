@@ -61,6 +61,32 @@ func aPlaceholderIsNoTimeOfDeletion(_ value: String) throws {
   #expect(try bench.run("id,is_private\n7,t\n", as: "users.csv").types.contains(.lock))
 }
 
+@Test func anEmptyPrivacyOfAPostIsStatedUnlessTheMemberIsAbsent() throws {
+  let bench = try Bench()
+  #expect(try bench.run(posts("is_private", ["f", ""])).isEmpty && bench.plan.questions.first?.line == 3)
+  #expect(bench.answers.first == "--public post:is_private=NULL")
+  let rows = ["", #","is_private":true"#, #","is_private":null"#].enumerated().map {
+    #"{"id":\#($0),"user_id":7,"text":"p\#($0)","date":"2021-04-01"\#($1)}\#n"#
+  }
+  #expect(try bench.run(rows.joined()).isEmpty && bench.plan.questions.first?.line == 3)
+  #expect(try bench.run(rows.dropLast().joined()).texts == ["p0"])
+  bench.options.mapping.list("NULL", of: "post:is_private", arePublic: true)
+  #expect(try bench.run(posts("is_private", ["t", ""])).texts == ["p2"])
+}
+
+@Test(arguments: [("status", ",status,,f,t,"), ("status", "posts.csv,status,hidden,f,t,"), ("is_private", "")])
+func everyFileOfATypeNeedsTheColumnsThatHide(_ column: String, _ line: String) throws {
+  let lines = "more.csv,*,post,,,\n\(line)\n"
+  let bench = try Bench(mapping: lines)
+  let files: KeyValuePairs = [
+    "posts.csv": posts(column, ["f"]), "more.csv": onePost.replacing("1,7,p1", with: "2,7,p2"),
+  ]
+  #expect(try bench.run(files: files).isEmpty && bench.questions.count == 1)
+  #expect(bench.questions.first?.hasPrefix("more.csv: line 1: “\(column)”") == true)
+  try bench.map(lines + "more.csv,\(column),ignore,,,")
+  #expect(try bench.run(files: files).texts == ["p1", "p2"])
+}
+
 @Test func aMissingMemberIsAMissingValue() throws {
   let rows = ["", #","approved":true"#].enumerated().map {
     #"{"id":\#($0),"user_id":7,"text":"p\#($0)","date":"2021-04-01"\#($1)}"#
@@ -111,10 +137,17 @@ func onlyTheExactNameOfATypeStatesIt(_ name: String) throws {
     table.replace(open, with: answer)
   }
   bench.options.mapping = try mapping(table)
+  bench.isInterrupted = true
   let events = try bench.run(files: files)
   #expect(events.texts == ["p1"] && bench.log.first?.type == .lock)
   bench.options.mapping = try mapping(draft(files, bench))
   #expect(try bench.run(files: files).texts == ["p1"], "the next draft has the answers")
+}
+
+@Test(arguments: ["Stand:;01.06.2023;;\n", "Date:;01.06.2023;;\n;;;\n", ""])
+func aTitleAboveUnknownNamesIsNotDrafted(_ title: String) throws {
+  let table = try draft(["posts.csv": "Beiträge;;;\n\(title)Nr;Autor;Inhalt;Datum\n1;1;a;04.05.2023\n"], Bench())
+  #expect(table.contains("posts.csv,Nr,?") && table.contains("posts.csv,Datum,?"))
 }
 
 @Test func aMappingCanStateThatEverythingIsPublic() throws {

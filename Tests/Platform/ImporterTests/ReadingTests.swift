@@ -93,6 +93,7 @@ private let wrongFiles: [(String, String)] = [
   let bench = try Bench()
   #expect(try bench.run(text).isEmpty)
   #expect(bench.questions.first?.hasPrefix("posts.csv: " + start) == true, "\(bench.questions)")
+  #expect(bench.plan.notes.isEmpty)
 }
 
 @Test(arguments: ["id,user_id,text,date\n1,7,", #"{"text":""#]) func aHugeRowStopsTheImport(_ start: String) throws {
@@ -105,7 +106,7 @@ private let wrongFiles: [(String, String)] = [
   let bench = try Bench()
   let latin1 = (onePost + "2,7,français,2021-04-01\n").unicodeScalars.map { UInt8($0.value) }
   #expect(try bench.run([("posts.csv", latin1)]).isEmpty)
-  #expect(bench.questions.first?.hasPrefix("posts.csv: line 3: it is not UTF-8") == true)
+  #expect(bench.questions.first?.hasPrefix("posts.csv: line 3: it is not UTF-8") == true && bench.plan.notes.isEmpty)
 }
 
 @Test func onlyBlanksAreTrimmed() throws {

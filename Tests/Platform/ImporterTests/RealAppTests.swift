@@ -62,6 +62,7 @@ import Testing
 /// Posts and comments have the same ids here, as if from two tables.
 @Test func rowsFindTheirPostsInAnyOrderAndInLaterImports() throws {
   let bench = try Bench()
+  bench.isInterrupted = true
   let files: KeyValuePairs = [
     "likes.csv": "user_id,post_id,comment_id\nbob,1,\nbob,1,1",
     "comments.csv": "comment_id,post_id,parent_id,user_id,body,date\n2,1,1,7,re,2021-05-02\n1,1,,eve,yes,2021-05-01",

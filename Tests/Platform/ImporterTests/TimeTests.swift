@@ -51,3 +51,13 @@ func monthsMayHaveAStatedLanguage(_ language: String, _ text: String) throws {
   bench.options.times.zone = "Europe/Nowhere"
   #expect(throws: ImportFailure.self) { try bench.run(file) }
 }
+
+@Test func aYearOfTwoDigitsThatCouldComeFirstIsStated() throws {
+  let file = "id,user_id,text,created_at\n1,7,a,23/05/04 10:00\n"
+  let bench = try Bench()
+  #expect(try bench.run(file).isEmpty && bench.answers.last == "--dates %y/%m/%d")
+  bench.options.times.format = "%y/%m/%d"
+  #expect(try bench.run(file).map(\.id.milliseconds) == [1_683_194_400_000])
+  #expect(try TimeReader(TimeSettings(order: .dayFirst)).read("23/05/04") == .time(1_085_270_400_000, shows: .dayFirst))
+  #expect(try TimeReader(TimeSettings()).read("05/23/04") == .time(1_085_270_400_000, shows: .monthFirst))
+}

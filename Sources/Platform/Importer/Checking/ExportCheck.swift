@@ -11,15 +11,22 @@ struct ExportCheck {
   func questions() throws -> [Question] {
     let missing = aboutMissingColumns
     guard missing.isEmpty else { return missing }
-    return try aboutPrivacy + aboutLostColumns() + aboutOpenIDs()
+    var questions = aboutPrivacy
+    for type in EventType.allCases where type.publishes {
+      questions += try aboutUnevenColumns(of: type) + aboutLostColumns(of: type)
+      try recordMarks(of: type)
+    }
+    return try questions + aboutOpenIDs()
   }
 
   private var aboutPrivacy: [Question] {
     let publishes = files.contains { $0.liveTypes.contains(where: \.publishes) }
-    guard publishes, !options.mapping.isAllPublic, !ledger.accounts.ofAnybody.contains(.statesPrivacy) else {
-      return []
-    }
+    guard publishes, !ledger.accounts.ofAnybody.contains(.statesPrivacy) else { return [] }
     let text = "no file says who is private. Add the users, with a column that is mapped to is_private"
+    if ledger.accounts.ofAnybody.contains(.wasLocked) {
+      return [Question(nil, text + ". An earlier import has private accounts, so --all-public does not apply")]
+    }
+    guard !options.mapping.isAllPublic else { return [] }
     return [Question(nil, text, answers: [.init("all-public", if: "your app has no private accounts")])]
   }
 
@@ -40,29 +47,59 @@ struct ExportCheck {
     }
   }
 
-  /// Without such a column, the rows that it has kept out so far would be published.
-  private func aboutLostColumns() throws -> [Question] {
-    let shapes = files.flatMap(\.mapper.shapes)
-    var questions: [Question] = []
-    for type in EventType.allCases where type.publishes {
-      let marks = shapes.filter { $0.type == type }.flatMap(\.marks).filter { $0.rule.field.belongs(to: type) }
-      let keys = Set(marks.map(\.column.name.columnKey))
-      for key in try ledger.file.all("SELECT key FROM mark_column WHERE type = ?", type.rawValue) {
-        guard !keys.contains(key), let file = files.first(where: { $0.liveTypes.contains(type) }) else { continue }
-        if options.mapping.lines.contains(where: { $0.meaning == .ignore && $0.isAbout(column: key) }) {
-          try ledger.file.run("DELETE FROM mark_column WHERE type = ? AND key = ?", type.rawValue, key)
-          continue
-        }
-        let text =
-          "the column could hide a \(type.rowName) in an earlier import, and is missing. Export the file with it"
-        questions.append(Question(file.name, column: key, text, answers: [.ignoring(key, if: "it hides nothing now")]))
-      }
-      // Every import states privacy anew.
-      for (column, rule) in marks where rule.field != .userIsPrivate && (rule.field != .isPrivate || type != .profile) {
-        try ledger.file.run("INSERT OR IGNORE INTO mark_column VALUES (?, ?)", type.rawValue, column.name.columnKey)
+  /// The columns that can hide rows of a type. Those that lock accounts are checked for each user instead.
+  private func marks(of type: EventType) -> [(column: Column, rule: MarkRule)] {
+    files.flatMap(\.mapper.shapes).filter { $0.type == type }.flatMap(\.marks).filter { _, rule in
+      rule.field.belongs(to: type) && rule.field != .userIsPrivate && (rule.field != .isPrivate || type != .profile)
+    }
+  }
+
+  /// A file without a column that its siblings have would publish all its rows.
+  private func aboutUnevenColumns(of type: EventType) -> [Question] {
+    let columns = Dictionary(marks(of: type).map { ($0.column.name.columnKey, $0.column.name) }) { first, _ in first }
+    return files.filter { $0.liveTypes.contains(type) }.flatMap { file in
+      let ignored = options.mapping.lines.filter { $0.meaning == .ignore && $0.isAbout(file: file.name) }
+      let known = Set(file.mapper.columns.all.map(\.name.columnKey) + ignored.map(\.column.columnKey))
+      let text =
+        "the column can hide a \(type.rowName) in another file, and is missing. Export the file with it. "
+        + "If it hides nothing here, map it to ignore for this file in the mapping of --columns"
+      return columns.filter { !known.contains($0.key) }.values.sorted().map { name in
+        Question(file.name, line: file.mapper.columns.all.first?.line, column: name, text)
       }
     }
+  }
+
+  /// Without such a column, the rows that it has kept out so far would be published.
+  private func aboutLostColumns(of type: EventType) throws -> [Question] {
+    guard let file = files.first(where: { $0.liveTypes.contains(type) }) else { return [] }
+    let present = files.flatMap(\.mapper.shapes).filter { $0.type == type }.flatMap(\.marks)
+    let keys = Set(present.filter { $0.rule.field.belongs(to: type) }.map(\.column.name.columnKey))
+    var questions: [Question] = []
+    for recorded in try ledger.file.all("SELECT name FROM mark_column WHERE type = ?", type.rawValue) {
+      guard !keys.contains(recorded.columnKey) else { continue }
+      if options.mapping.lines.contains(where: { $0.meaning == .ignore && $0.isAbout(column: recorded) }) {
+        try ledger.file.run("DELETE FROM mark_column WHERE type = ? AND key = ?", type.rawValue, recorded.columnKey)
+        continue
+      }
+      // Release 0.6 recorded names without their punctuation.
+      let name = Field(documented: recorded)?.title ?? recorded
+      let text = "the column could hide a \(type.rowName) in an earlier import, and is missing. Export the file with it"
+      questions.append(Question(file.name, column: name, text, answers: [.ignoring(name, if: "it hides nothing now")]))
+    }
     return questions
+  }
+
+  private func recordMarks(of type: EventType) throws {
+    for (key, marks) in Dictionary(grouping: marks(of: type), by: \.column.name.columnKey) {
+      let insert = try ledger.file.statement("INSERT OR REPLACE INTO mark_column VALUES (?, ?, ?)")
+      insert.bind(1, type.rawValue)
+      insert.bind(2, key)
+      insert.bind(3, marks[0].column.name)
+      try insert.run()
+      guard type == .post || type == .comment else { continue }
+      let deletes = marks.allSatisfy(\.rule.field.deletes)
+      try ledger.posts.settleRows(leftOutBy: key, type == .post ? .post : .comment, areDeleted: deletes)
+    }
   }
 
   /// A shortened id names another user or post. In a like, or a follow of a public account, that publishes nothing.

@@ -8,7 +8,7 @@ enum ExportOrder: Equatable {
 
   /// A first import that states no time counts as made `now`.
   init(stated: Int64?, digest: String, last: Ledger.LastImport?, isRepeated: Bool, now: Int64) {
-    if let last, last.digest == digest, stated == nil || stated == last.asOf {
+    if let last, last.digest == digest, last.isStored || stated == nil {
       self = last.isStored ? .alreadyStored : .current(asOf: last.asOf)
     } else if let stated, let last, stated / 1000 < last.asOf / 1000 {
       self = .older(than: last.asOf)

@@ -67,7 +67,9 @@ final class FileSurvey {
     }
     if row.isMarked {
       file.hasMarkedRows = true
-      if let own = try Draft.ownID(of: row) { try ledger.posts.hide(own) }
+      if let own = try Draft.ownID(of: row) {
+        if row.deletedBy == nil { try ledger.posts.hide(own) } else { try ledger.posts.hideForever(own) }
+      }
     } else if row.type == .post, let id = row[.id], let other = row[.post], other != id {
       ask(row.line, "the post has an id and another post_id. Map one of them to parent_id, shared_id or ignore")
     }
@@ -117,10 +119,15 @@ final class FileSurvey {
   private func settleOrderOfDates() {
     if orders.count == 1 { file.times.order = orders.keys.first }
     guard orders.count != 1, let (line, text) = ambiguousTime else { return }
-    let answers: [Question.Answer] = [
+    var answers: [Question.Answer] = [
       .init("dates", "dmy", if: "the day comes first"), .init("dates", "mdy", if: "the month comes first"),
     ]
-    ask(line, "created_at: \(text.quoted) could have the day or the month first", answers: answers)
+    var parts = "the day or the month"
+    if file.times.mayBeginWithYear(text) {
+      parts = "the year or another part"
+      answers.append(.init("dates", TimeReader.yearFirstDate, if: "the year comes first"))
+    }
+    ask(line, "created_at: \(text.quoted) could have \(parts) first", answers: answers)
   }
 
   // MARK: - Completeness

@@ -9,6 +9,8 @@ final class Withdrawal {
   private let followers: MissingFollowers
   /// The place of the first published post that a filter hides.
   private var firstFiltered: Question?
+  /// Likewise for a user.
+  private var firstFilteredUser: Question?
 
   init(_ files: [ImportFile], _ ledger: Ledger, _ options: ImportOptions) throws {
     self.ledger = ledger
@@ -22,12 +24,17 @@ final class Withdrawal {
   }
 
   func isConcerned(with file: ImportFile) -> Bool {
-    ledger.isRepeated && (file.hasMarkedRows || !followers.isEmpty && file.has(EventType.follow))
+    guard ledger.isRepeated else { return false }
+    let filtersUsers = ledger.accounts.ofAnybody.contains(.isFiltered) && file.has(EventType.profile)
+    return file.hasMarkedRows || filtersUsers || !followers.isEmpty && file.has(EventType.follow)
   }
 
   func examine(_ row: Row, in file: ImportFile) throws {
     guard ledger.isRepeated else { return }
     switch row.type {
+    case .profile where firstFilteredUser == nil && row.account.contains(.isFiltered):
+      guard try ledger.accounts.standing(of: Draft.actor(of: row)).isWithdrawnByFilter else { return }
+      firstFilteredUser = Question(file.name, line: row.line, column: row.suspendedBy?.name, "")
     case .follow:
       let draft = try file.draft(row)
       guard let owner = draft.followed, owner != draft.user else { return }
@@ -86,6 +93,14 @@ final class Withdrawal {
         "it hides what an earlier import has published. Such posts, comments and shares: \(count). "
         + "If the export is right, map a column to deleted, which deletes them permanently, "
         + "or leave out their rows, which keeps them"
+      questions.append(question)
+    }
+    if var question = firstFilteredUser {
+      var users = 0
+      try ledger.accounts.forEach(withAnyOf: .isFiltered) { if $1.isWithdrawnByFilter { users += 1 } }
+      question.text =
+        "it hides users whom an earlier import has published: \(users). "
+        + "If the export is right, map the column to banned, which suspends them"
       questions.append(question)
     }
     return questions

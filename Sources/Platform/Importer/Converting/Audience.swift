@@ -13,10 +13,10 @@ struct Audience {
     guard draft.type.publishes else { return }
     let standing = try accounts.standing(of: draft.user)
     // The suspension hides a banned user's profile, which keeps the handle.
-    if draft.type == .profile, standing.contains(.isBanned), !standing.contains(.isDeleted) { return }
+    if draft.type == .profile, !standing.isDisjoint(with: .marked), !standing.contains(.isDeleted) { return }
     try admit(draft.user, standing)
     if let target = draft.followed { try admit(target, accounts.standing(of: target)) }
-    if let own = draft.own, try ledger.posts.isHidden(own) { throw Mistake.hidden }
+    if let own = draft.own ?? draft.alias, try ledger.posts.isHidden(own) { throw Mistake.hidden }
   }
 
   private func admit(_ user: UserID, _ standing: Standing) throws {
@@ -38,6 +38,15 @@ struct Audience {
       }
     guard let owner, try accounts.standing(of: owner).isLocked else { return nil }
     return owner
+  }
+
+  /// Whether a suspension or an owner's lock hides the event, or the post that it answers.
+  func isRestricted(_ event: Event) throws -> Bool {
+    let restrictions: Standing = [.hasSuspension, .isLockedByOwner]
+    guard !accounts.ofAnybody.isDisjoint(with: restrictions) else { return false }
+    return try [event.user, event.about?.author].compactMap(\.self).contains {
+      try !accounts.standing(of: $0).isDisjoint(with: restrictions)
+    }
   }
 
   /// Whether the platform would show a private user's reply to everybody. A reply has the audience of its thread.

@@ -128,7 +128,8 @@ final class Conversion {
       if let owner { try ledger.posts.note(event.postID, inThreadOf: owner) }
       try edits.note(event, from: file)
     }
-    output.events.append(.init(event, value: event.id == drafted.id ? value : event.json, isPrivate: owner != nil))
+    let isHidden = try owner != nil || audience.isRestricted(event)
+    output.events.append(.init(event, value: event.id == drafted.id ? value : event.json, isHidden: isHidden))
   }
 
   /// In a later import, an empty field removes its part, unless another row has a value. Nil if no event is needed.

@@ -23,6 +23,12 @@ final class Accounts {
         "REPLACE INTO account SELECT id, ? | ifnull(standing, 0) FROM hidden_user LEFT JOIN account USING (id)",
         .wasSuspended
       ),
+      (
+        """
+        REPLACE INTO account SELECT id, ? | ifnull(standing, 0) FROM suspension LEFT JOIN account USING (id)
+        WHERE json_extract(event, '$.type') = 'suspend'
+        """, .hasSuspension
+      ),
     ]
     for (sql, fact) in sources {
       try file.run(sql, number: fact.rawValue)

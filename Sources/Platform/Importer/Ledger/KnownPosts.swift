@@ -32,6 +32,7 @@ final class KnownPosts {
     hasDeleted = try file.has("SELECT 1 FROM deleted")
     try file.run("CREATE TEMP TABLE hidden_post(app_id TEXT, kind INTEGER, PRIMARY KEY (app_id, kind)) WITHOUT ROWID")
     try file.run("CREATE TEMP TABLE gone_post(id TEXT PRIMARY KEY) WITHOUT ROWID")
+    try hideDeletedRows()
   }
 
   func post(_ app: AppID) throws -> PostID? {
@@ -50,6 +51,28 @@ final class KnownPosts {
   func hide(_ app: AppID) throws {
     hasHidden = true
     try file.run("INSERT OR IGNORE INTO hidden_post VALUES (?, ?)", app.id, number: app.kind.rawValue)
+  }
+
+  /// Holds for all later imports too, whatever their rows say.
+  func hideForever(_ app: AppID) throws {
+    try hide(app)
+    try file.run("INSERT OR IGNORE INTO deleted_row VALUES (?, ?)", app.id, number: app.kind.rawValue)
+  }
+
+  /// Release 0.6 recorded which column left a row out, but only a mapping says whether that column deletes.
+  func settleRows(leftOutBy key: String, _ kind: AppID.Kind, areDeleted: Bool) throws {
+    if areDeleted {
+      let sql: StaticString =
+        "INSERT OR IGNORE INTO deleted_row SELECT app_id, kind FROM left_out WHERE cause = ? AND kind = ?"
+      try file.run(sql, key, number: kind.rawValue)
+      if file.changes > 0 { try hideDeletedRows() }
+    }
+    try file.run("DELETE FROM left_out WHERE cause = ? AND kind = ?", key, number: kind.rawValue)
+  }
+
+  private func hideDeletedRows() throws {
+    try file.run("INSERT OR IGNORE INTO hidden_post SELECT app_id, kind FROM deleted_row")
+    if file.changes > 0 { hasHidden = true }
   }
 
   func isHidden(_ app: AppID) throws -> Bool {

@@ -33,9 +33,9 @@ final class Restrictions {
     try remember(ruling)
     guard ruling.type == .suspend, let reason = ruling.ruling?.reason else { return try forgetSuspension(ruling.user) }
     let column = String(reason.drop { $0 != "“" }.dropFirst().prefix { $0 != "”" })
-    try file.run("INSERT OR REPLACE INTO hidden_user VALUES (?, ?)", ruling.user.description, column)
-    try file.run("INSERT OR IGNORE INTO mark_column VALUES ('profile', ?)", column)
-    try accounts.add(.wasSuspended, to: ruling.user)
+    try file.run("INSERT OR REPLACE INTO hidden_user VALUES (?, ?)", ruling.user.description, column.columnKey)
+    try file.run("INSERT OR IGNORE INTO mark_column VALUES ('profile', ?, ?)", column.columnKey, column)
+    try accounts.add([.wasSuspended, .hasSuspension], to: ruling.user)
   }
 
   // MARK: - What the files say
@@ -49,14 +49,14 @@ final class Restrictions {
       let id = EventID(milliseconds: 0, random: (1, hash.value))
       try file.run("INSERT OR REPLACE INTO private_user VALUES (?, ?)", user.description, id.description)
     }
-    if let column = row.suspendedBy, before.isDisjoint(with: [.isBanned, .isDeleted]) {
-      try suspend(user, by: column.name.columnKey, isNew: !before.contains(.wasSuspended))
+    if let column = row.suspendedBy, before.isDisjoint(with: .marked) {
+      try suspend(user, by: column.name, isNew: !before.contains(.wasSuspended))
     }
     try accounts.add(row.account, to: user)
   }
 
   private func suspend(_ user: UserID, by column: String, isNew: Bool) throws {
-    try file.run("INSERT OR REPLACE INTO hidden_user VALUES (?, ?)", user.description, column)
+    try file.run("INSERT OR REPLACE INTO hidden_user VALUES (?, ?)", user.description, column.columnKey)
     let last = try lastRuling(about: user)
     guard isNew || last?.type != .suspend else { return }
     var hash = ContentHash()
@@ -74,8 +74,7 @@ final class Restrictions {
     var kept = 0
     try accounts.forEach(withAnyOf: Standing.locked.union(.wasSuspended)) { user, standing in
       guard !standing.contains(.isGone) else { return }
-      let isPardoned =
-        standing.contains([.wasSuspended, .hasRow]) && standing.isDisjoint(with: [.isBanned, .isDeleted])
+      let isPardoned = standing.contains([.wasSuspended, .hasRow]) && standing.isDisjoint(with: .marked)
       let isPublicNow = standing.isLocked && !standing.contains(.isPrivate)
       let isUnlocked = try standing.isLocked && options.platform.isUnlockedByOwner(user)
       if isUnlocked { try accounts.add(.isUnlockedByOwner, to: user) }

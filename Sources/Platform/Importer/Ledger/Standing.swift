@@ -13,6 +13,8 @@ struct Standing: OptionSet {
   static let hasName = Standing(rawValue: 1 << 6)
   static let hasPicture = Standing(rawValue: 1 << 7)
   static let hasBio = Standing(rawValue: 1 << 8)
+  /// A column that is mapped to `hidden` leaves the user out.
+  static let isFiltered = Standing(rawValue: 1 << 17)
 
   // What earlier imports have done.
   static let wasLocked = Standing(rawValue: 1 << 9)
@@ -21,6 +23,8 @@ struct Standing: OptionSet {
   static let isPardoned = Standing(rawValue: 1 << 11)
   /// Something of the user is published.
   static let isMember = Standing(rawValue: 1 << 12)
+  /// An import has suspended it. That outlasts a pardon.
+  static let hasSuspension = Standing(rawValue: 1 << 18)
 
   // What the platform has.
   static let hasImportedLock = Standing(rawValue: 1 << 13)
@@ -30,12 +34,18 @@ struct Standing: OptionSet {
   static let isGone = Standing(rawValue: 1 << 16)
 
   static let locked: Standing = [.isPrivate, .wasLocked]
-  static let hidden: Standing = [.isBanned, .isDeleted, .wasSuspended]
+  static let marked: Standing = [.isBanned, .isFiltered, .isDeleted]
+  static let hidden: Standing = [.marked, .wasSuspended]
 
   var isLocked: Bool { !isDisjoint(with: .locked) }
 
   /// Whether the user's posts, likes and follows are left out.
   var isHidden: Bool { !isDisjoint(with: .hidden) }
+
+  /// Whether only a filter would suspend an account that an earlier import has published.
+  var isWithdrawnByFilter: Bool {
+    contains([.isFiltered, .isMember]) && isDisjoint(with: [.isBanned, .isDeleted, .wasSuspended, .isGone])
+  }
 
   /// Whether the app has hidden what the user writes, but the platform would show it.
   var isExposed: Bool { isLocked && contains(.isUnlockedByOwner) }

@@ -55,6 +55,8 @@ enum Field: Int, CaseIterable {
   /// Whether it says who may see a row or an account.
   var isMark: Bool { rawValue >= Self.valueCount }
 
+  var deletes: Bool { self == .deleted || self == .deletedAt }
+
   /// Whether people write its values, so that `NULL` may be a word.
   var isWords: Bool { self == .text || self == .title || self == .name || self == .handle || self == .bio }
 

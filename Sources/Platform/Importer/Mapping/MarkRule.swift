@@ -11,8 +11,10 @@ struct MarkRule {
   private let hiddenValues: Set<String>
   /// Whether true and false need no list. A list may reverse them, as for a column `approved`.
   private let readsBooleans: Bool
-  /// An empty column must not publish private accounts.
+  /// An empty column must not publish private accounts or posts.
   private let isEmptyPublic: Bool
+  /// JSON often has a post's mark only where it is set.
+  private let isAbsentPublic: Bool
 
   init(_ field: Field, column: String, _ lines: [Mapping.Line], in type: EventType, isAllPublic: Bool) {
     self.field = field
@@ -20,7 +22,9 @@ struct MarkRule {
     hiddenValues = Set(lines.flatMap(\.hiddenValues).map(Self.plain))
     let listsOnlyNull = hiddenValues.isEmpty && publicValues.isSubset(of: [""])
     readsBooleans = listsOnlyNull || Field(documented: column) == field || field == .deletedAt
-    isEmptyPublic = isAllPublic || !(field == .userIsPrivate || field == .isPrivate && type == .profile)
+    let locksAccount = field == .userIsPrivate || field == .isPrivate && type == .profile
+    isAbsentPublic = isAllPublic || !locksAccount
+    isEmptyPublic = locksAccount ? isAllPublic : field != .isPrivate
   }
 
   /// The spelling in which values are compared. `NULL` stands for an empty one, and a spreadsheet's `2E+00` for 2.
@@ -31,14 +35,15 @@ struct MarkRule {
     return text == "null" ? "" : text.withoutZeroFraction
   }
 
-  /// Nil for a value that is not listed. `isPastTime` judges those of `deleted_at`.
-  func isSet(by text: String, isPastTime: (String) -> Bool) -> Bool? {
+  /// Nil for a value that is not listed. `cell` is nil for an absent member. `isPastTime` judges `deleted_at`.
+  func isSet(by cell: String?, isPastTime: (String) -> Bool) -> Bool? {
+    let text = cell ?? ""
     let value = Self.plain(text)
     let isFalse = Self.falses.contains(value) || value.hasPrefix("0000-00-00")
     if hiddenValues.contains(value) { return true }
     if readsBooleans, field != .deletedAt, Self.trues.contains(value) { return true }
     if publicValues.contains(value) { return false }
-    if value.isEmpty { return readsBooleans && isEmptyPublic ? false : nil }
+    if value.isEmpty { return readsBooleans && (cell == nil ? isAbsentPublic : isEmptyPublic) ? false : nil }
     if isFalse { return readsBooleans ? false : nil }
     if hiddenValues.contains("*") || field == .deletedAt && isPastTime(text) { return true }
     return publicValues.contains("*") ? false : nil

@@ -54,7 +54,7 @@ final class RowMapper {
       for field in use.fields { try set(field, to: cell, in: &row) }
     }
     for (column, rule) in shape.marks {
-      let value = cells.first { $0.column === column }.map { text(of: $0, for: rule.field, line: record.line) } ?? ""
+      let value = cells.first { $0.column === column }.map { text(of: $0, for: rule.field, line: record.line) }
       apply(rule, of: column, to: value, in: &row)
     }
     shape.hasRows = true
@@ -156,13 +156,14 @@ final class RowMapper {
     return text
   }
 
-  private func apply(_ rule: MarkRule, of column: Column, to value: String, in row: inout Row) {
-    let isSet = rule.isSet(by: value, isPastTime: isPastTime)
+  private func apply(_ rule: MarkRule, of column: Column, to cell: String?, in row: inout Row) {
+    let isSet = rule.isSet(by: cell, isPastTime: isPastTime)
+    let value = cell ?? ""
     guard rule.field.belongs(to: row.type) else {
       if isSet != false, !value.isEmpty { askAboutStray(rule.field, in: column, row) }
       return
     }
-    if isSet == nil { askAboutUnlisted(value, of: column, rule.field, line: row.line) }
+    if isSet == nil { askAboutUnlisted(value, of: column, rule.field, in: row) }
     row.note(rule.field, isSet: isSet ?? true, by: column)
   }
 
@@ -189,20 +190,22 @@ final class RowMapper {
     ask(column, line: row.line, "the type \(type) has no \(field.title). Map the column differently", [answer])
   }
 
-  private func askAboutUnlisted(_ value: String, of column: Column, _ field: Field, line: Int) {
+  private func askAboutUnlisted(_ value: String, of column: Column, _ field: Field, in row: Row) {
     let written = value.isEmpty ? "NULL" : value
     guard case let seen = unlisted[column.name] ?? [], seen.count < 8, !seen.contains(written) else { return }
     unlisted[column.name] = seen + [written]
     let first = seen.first ?? written
     let others = (seen + [written]).dropFirst().map(\.quoted).joined(separator: ", ")
     let text = "\(first.quoted) is listed neither as public nor as hidden" + (seen.isEmpty ? "" : ". Nor are \(others)")
+    // An answer about posts must not also apply to the users' column of that name.
+    let name = field == .isPrivate && row.type != .profile ? "\(row.type.rowName):\(column.name)" : column.name
     let answers: [Question.Answer] = [
-      .init("public", "\(column.name)=\(first)", if: "it means public"),
-      .init("hidden", "\(column.name)=\(first)", if: "it means \(field.title)"),
+      .init("public", "\(name)=\(first)", if: "it means public"),
+      .init("hidden", "\(name)=\(first)", if: "it means \(field.title)"),
     ]
     if !seen.isEmpty, let earlier = questions.firstIndex(where: { $0.column == column.name }) {
       questions[earlier].text = text
     }
-    ask(column, line: line, text, answers)
+    ask(column, line: row.line, text, answers)
   }
 }

@@ -16,6 +16,9 @@ extension LedgerMigrations {
       "private_post": "id TEXT PRIMARY KEY, owner TEXT NOT NULL",
       "marked_post": "key TEXT PRIMARY KEY, cause TEXT NOT NULL, exported INTEGER NOT NULL",
       "content": "app_id TEXT, id TEXT, hash INTEGER NOT NULL, exported INTEGER NOT NULL, PRIMARY KEY (app_id, id)",
+      "profile_content": "row TEXT PRIMARY KEY, hash TEXT NOT NULL, exported INTEGER NOT NULL",
+      "marked_user": "id TEXT PRIMARY KEY, exported INTEGER NOT NULL",
+      "export_file": "hash TEXT, types TEXT, exported INTEGER, changed INTEGER, PRIMARY KEY (hash, types, exported)",
       "fact": "text TEXT PRIMARY KEY",
     ]
     let isOfFirstRelease =

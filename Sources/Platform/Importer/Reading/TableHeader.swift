@@ -24,6 +24,7 @@ struct TableHeader {
       return
     }
     var best = (known: 0, filled: 0)
+    var lastFilledLine = 0
     var rest = String(decoding: start, as: UTF8.self)[...]
     for number in 1...Self.maximumTitleLines where best.known < 2 && !rest.isEmpty {
       let text = rest.prefix { $0 != "\n" && $0 != "\r" && $0 != "\r\n" }
@@ -32,7 +33,11 @@ struct TableHeader {
       for candidate in Self.separators {
         let cells = Self.cells(of: text, candidate)
         let score = (known: cells.count(where: columns.isKnown), filled: min(2, cells.count { !$0.isEmpty }))
-        guard (score.filled, score.known) > (best.filled, best.known) else { continue }
+        let isBelowTitle =
+          candidate == separator && score.filled == 2 && lastFilledLine == line && isTitle(above: cells)
+        if candidate == separator, score.filled > 0 { lastFilledLine = number }
+        guard isBelowTitle || (score.filled, score.known) > (best.filled, best.known) else { continue }
+        lastFilledLine = number
         best = score
         names = cells
         separator = candidate
@@ -42,6 +47,12 @@ struct TableHeader {
         isPadded = text.utf8.firstRange(of: [candidate, 0x20]) != nil
       }
     }
+  }
+
+  /// A spreadsheet pads a title with empty cells, where the header below it has names.
+  private func isTitle(above cells: [String]) -> Bool {
+    func width(_ cells: [String]) -> Int { cells.lastIndex { !$0.isEmpty } ?? 0 }
+    return names.count == cells.count && width(names) < width(cells)
   }
 
   private static func cells(of line: Substring, _ separator: UInt8) -> [String] {

@@ -35,6 +35,7 @@ struct TimeReader {
   ]
   private static let dayFirstDates = ["%d/%m/%Y", "%d/%m/%y", "%d-%m-%Y"]
   private static let monthFirstDates = ["%m/%d/%Y", "%m/%d/%y", "%m-%d-%Y"]
+  static let yearFirstDate = "%y/%m/%d"
   private static let clocks = ["%I:%M:%S %p", "%H:%M:%S", "%I:%M %p", "%H:%M"]
   private static let months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
 
@@ -61,19 +62,27 @@ struct TimeReader {
   func read(_ written: String) -> Reading {
     if statedFormat == nil, let time = counted(written) { return .time(time) }
     let text = Scanner(inEnglish(written))
-    if let statedFormat, let time = whole(text, [statedFormat]) ?? counted(written) { return .time(time) }
+    if let statedFormat, let time = whole(text, [statedFormat]) ?? counted(written) ?? pieced(text, [statedFormat]) {
+      return .time(time)
+    }
     let isCompact = [8, 14].contains(written.utf8.prefix(while: \.isDigit).count)
     if let time = pieced(text, isCompact ? ["%Y%m%d"] : Self.dates) ?? whole(text, Self.wholeFormats) {
       return .time(time)
     }
     let dayFirst = order == .monthFirst ? nil : pieced(text, Self.dayFirstDates)
     let monthFirst = order == .dayFirst ? nil : pieced(text, Self.monthFirstDates)
+    if order == nil, dayFirst != nil || monthFirst != nil, mayBeginWithYear(written) { return .ambiguous }
     return switch (dayFirst, monthFirst) {
     case (let one?, let other?): one == other ? .time(one) : .ambiguous
     case (let time?, nil): .time(time, shows: .dayFirst)
     case (nil, let time?): .time(time, shows: .monthFirst)
     case (nil, nil): .unreadable
     }
+  }
+
+  /// Whether the first number may be a year of two digits, as in 23/05/04.
+  func mayBeginWithYear(_ written: String) -> Bool {
+    written.utf8.prefix(while: \.isDigit).count == 2 && pieced(Scanner(inEnglish(written)), [Self.yearFirstDate]) != nil
   }
 
   static func inUTC(_ milliseconds: Int64) -> String {

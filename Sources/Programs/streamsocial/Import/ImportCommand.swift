@@ -131,7 +131,7 @@ enum ImportCommand {
     } else if plan.isAlreadyStored {
       run = nil
       lines.append("The last import has stored these files, so there is nothing to do.")
-      lines.append("To send their events again, as after a restore of the log, add --as-of now.")
+      lines.append("If you have restored the log since, also restore \(ledger), or move it away.")
     } else if options.isDryRun {
       lines += try rehearse(history, report)
     } else {

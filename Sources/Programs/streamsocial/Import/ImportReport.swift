@@ -36,7 +36,7 @@ final class ImportReport {
       types[type, default: 0] += 1
       switch type {
       case .post, .comment:
-        guard samples.count < 2 * Self.samplesOfEachType, !item.isPrivate else { break }
+        guard samples.count < 2 * Self.samplesOfEachType, !item.isHidden else { break }
         if samples.count(where: { $0.event.type == type }) < Self.samplesOfEachType { samples.append(item) }
       case .lock, .suspend, .accountDeleted:
         if types[type, default: 0] <= Self.namedAccounts { restricted[type, default: []].append(item.event.user) }
