@@ -75,7 +75,9 @@ func noImportUnlocksOrUnsuspends(_ column: String, losesLedger: Bool) throws {
   bench.store(try first.run("id,\(column)\n7,t\n", as: "users.csv"))
   #expect(try bench.run(onePost).isEmpty && bench.answers.isEmpty)
   #expect(bench.questions.contains { $0.contains("--all-public does not apply") } == (column == "is_private"))
-  let files: KeyValuePairs = ["users.csv": "id,\(column)\n7,f\n8,f\n", "follows.csv": "user_id,target_id\n8,7\n"]
+  let files: KeyValuePairs = [
+    "users.csv": "id,name,\(column)\n7,Ada,f\n8,Bo,f\n", "follows.csv": "user_id,target_id\n8,7\n",
+  ]
   #expect(try Set(bench.run(files: files).types) == [.profile, .follow] && bench.plan.keptHidden == 1)
 }
 
