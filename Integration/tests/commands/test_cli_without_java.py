@@ -224,6 +224,8 @@ def test_a_profile_names_a_cluster_and_its_client_properties(cluster, topic, tmp
     saved = {"name": "test", "bootstrap_servers": cluster.bootstrap, "command_config": str(properties), "default": True}
     assert json.loads(call("profiles", "list", "-o", "json")) == [saved]
     assert topic in call("topics", "list")
+    ok(cluster.program, "produce", topic, "-b", cluster.bootstrap, given="a\n")
+    assert f"cluster: {cluster.bootstrap} (profile test)" in call("topics", "delete-records", topic, "--before", "end", "-y")
     assert "there is no cluster in" in call("topics", "list", "--data-dir", missing)
     assert "there is no cluster in" in call("topics", "list", STREAMSOCIAL_CLUSTER=str(missing))
     # A suggestion for the usual cluster must name it, or it would reach the profile's.

@@ -95,9 +95,8 @@ class Billing:
 
 
 @pytest.mark.long
-@pytest.mark.parametrize("offset", [7, 0], ids=["after-commits", "at-the-first-record"])
-def test_two_clicks_show_the_record_and_one_more_skips_it(cluster, page, offset):
-    topic, group = f"orders.{offset}", f"billing & co/{offset}"
+def test_two_clicks_show_the_record_and_one_more_skips_it(cluster, page):
+    topic, group, offset = "orders.eu", "billing & co/eu", 7
     cluster.create_topic(topic, partitions=4)
     write_orders(cluster, topic, 4, poison=(3, offset))
     bar = page.locator(".skip-bar")
@@ -109,7 +108,7 @@ def test_two_clicks_show_the_record_and_one_more_skips_it(cluster, page, offset)
         row = page.locator("#groups-rows tr", has_text=group)
         expect(row.get_by_role("link")).to_have_text(f"{topic}-3 at offset {offset}")
         assert overflowing_tables(page) == []
-        screenshot(page, f"incident-{offset}-1-alert")
+        screenshot(page, "incident-1-alert")
 
         alert.get_by_role("link", name="Show the record").click()
         page.get_by_role("button", name=f"Open message at offset {offset}", exact=True).click()
@@ -118,16 +117,36 @@ def test_two_clicks_show_the_record_and_one_more_skips_it(cluster, page, offset)
         expect(bar).to_contain_text("Stop its consumers first: the group has 1 member (biller)")
         expect(skip).to_be_disabled()
         expect(skip).to_be_in_viewport()
-        view(page, f"incident-{offset}-2-record")
+        view(page, "incident-2-record")
 
     skip.click()
     expect(bar).to_contain_text("Skipped")
-    view(page, f"incident-{offset}-3-skipped")
+    view(page, "incident-3-skipped")
     assert offsets(cluster, group) == [20, 20, 20, offset + 1]
     with Billing(cluster, group, topic) as billing:
         until(lambda: offsets(cluster, group) == [20] * 4, 60, "the group has caught up")
         expect(row).to_contain_text("OK")
     assert billing.billed == [(3, later) for later in range(offset + 1, 20)]
+
+
+@pytest.mark.long
+def test_a_stall_before_the_first_commit_is_shown_without_a_skip(cluster, page, topic):
+    write_orders(cluster, topic, 3, poison=(1, 0))
+    with Billing(cluster, topic, topic):
+        until(lambda: topic in cli(cluster, "groups", "list"), 60, "the group exists")
+        until(lambda: offsets(cluster, topic) == [20, 20], 60, "the other partitions are read")
+        listed = json.loads(cli(cluster, "groups", "list", "-o", "json"))
+        assert [group["lag"] for group in listed if group["id"] == topic] == [None]
+        row = page.locator("#groups-rows tr", has_text=topic)
+        expect(row).to_contain_text("no commit in 1 partition", timeout=ALERT_MS)
+
+        write_orders(cluster, topic, 3)
+        alert = page.locator(".alert", has_text="GroupStalled").filter(has_text=topic)
+        stall = f"{topic}-1 before its first commit"
+        expect(alert).to_contain_text(f"{stall}, at least 20 events behind", timeout=ALERT_MS)
+        expect(row).to_contain_text(stall)
+        expect(alert.get_by_role("link", name="Show the record")).to_have_count(0)
+        screenshot(page, "incident-uncommitted")
 
 
 def test_one_partition_is_reset_with_a_preview(cluster, page):

@@ -1,10 +1,14 @@
 """Consumer lag is the same, and true, in `groups`, `top` and the dashboard's metrics."""
 
 import json
+import shlex
 import time
 
+import pytest
 from confluent_kafka import Producer, TopicPartition
 from confluent_kafka.admin import AdminClient
+from support.api import API
+from support.commands import ok
 from support.monitoring import metrics
 from support.monitoring.dashboard import Dashboard
 from support.monitoring.watching import commit
@@ -78,3 +82,39 @@ def test_a_record_of_an_open_transaction_has_an_age_until_it_is_aborted(cluster,
     assert listed(cluster, topic)["lag_ms"] // HOUR == 1
     producer.abort_transaction(60)
     until(lambda: listed(cluster, topic)["lag_ms"] == 0, 60, "the marker is written")
+
+
+@pytest.mark.long
+def test_an_alert_survives_a_restart_and_its_command_skips_the_record(cluster, topic, tmp_path):
+    producer = Producer({"bootstrap.servers": cluster.bootstrap, "transactional.id": topic})
+    producer.init_transactions(60)
+    for value in (b"read", b"poison"):
+        producer.begin_transaction()
+        producer.produce(topic, value, partition=0)
+        producer.commit_transaction(60)
+    # Offset 1 is a transaction marker.
+    commit(cluster, topic, topic, 1)
+    file = tmp_path / "dashboard-alerts.json"
+    file.write_text("{damaged")
+    options = ("--no-canary", "--allow-actions", "--data-dir", tmp_path)
+
+    def alert(dashboard, part="firing"):
+        answer = API(dashboard.port).ask("GET", "/api/v1/alerts")
+        return next((one for one in answer.json.get(part, []) if one.get("subject") == f"group {topic}"), None)
+
+    with Dashboard(cluster, tmp_path / "first.log", *options) as dashboard:
+        first = until(lambda: alert(dashboard), 60, "the alert fires")
+        api = API(dashboard.port)
+        assert api.post(f"/api/v1/alerts/{first['id']}/acknowledge", {"by": "ann"}).status == 204
+        assert api.post("/api/v1/alerts/silences", {"name": first["name"], "minutes": 30}).status == 204
+        first = alert(dashboard)
+    assert file.stat().st_mode & 0o077 == 0
+
+    with Dashboard(cluster, tmp_path / "second.log", *options) as dashboard:
+        second = until(lambda: alert(dashboard), 60, "the alert is back")
+        for field in ("id", "state", "firedAt", "acknowledgedAt", "acknowledgedBy", "silencedUntil"):
+            assert second[field] == first[field]
+        skip = next(part for part in second["action"].split("`") if "groups seek" in part)
+        ok(cluster.program, *shlex.split(skip)[1:])
+        assert ask(cluster, "groups", "describe", topic)["offsets"][0]["committed"] == 3
+        until(lambda: alert(dashboard, "history"), 60, "the alert clears")

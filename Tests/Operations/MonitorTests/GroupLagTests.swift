@@ -89,6 +89,32 @@ struct GroupLagTests {
     #expect(firing.first?.action.contains("consume user-actions --partitions 1 --offset 5160 --num 1") == true)
   }
 
+  @Test mutating func theAlertsCommandsDecodeAndSkipTheRecordThatItNames() throws {
+    var commands = LocalCommands()
+    commands.schemaRegistry = "http://registry:8081"
+    book = AlertBook(commands: commands)
+    logStart = 6
+    pass(16, at: [1])
+    let action = try #require(firing.first).action
+    #expect(action.contains("--offset 6 --num 1 --schema-registry http://registry:8081 "))
+    #expect(action.contains("groups seek billing --topics user-actions:0 --to 7 "))
+  }
+
+  @Test mutating func aCrashLoopIsOneAlertUntilTheConsumersStayAway() {
+    pass(16, at: [10])
+    let began = firing.map(\.firedAt)
+    for members in [0, 1, 0, 1, 0, 1] {
+      pass(3, at: [10], members: members)
+      #expect(book.list.firing.map(\.firedAt) == began && firing.map(\.name) == ["GroupStalled"])
+      #expect(firing.first?.summary.contains("no members") == (members == 0))
+    }
+    for _ in 0..<10 {
+      pass(at: [10], members: 0)
+      #expect(book.list.firing.count == 1)
+    }
+    #expect(firing.map(\.name) == ["GroupStopped"])
+  }
+
   /// Burrow's rules alone would say OK, because the lag falls at every other commit.
   @Test mutating func theRowWarnsWhileTheAlertSaysThatTheLagGrows() {
     for second in Int64(1)...50 {

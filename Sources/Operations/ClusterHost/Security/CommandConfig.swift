@@ -39,6 +39,7 @@ public enum CommandConfig {
     /// The option for suggested commands, with a leading space. Empty if the file comes from an environment variable.
     var words: String
     var servers: String?
+    var profile: String?
   }
   /// The file or the profile that the user named. Nil if there is none, or if it is the file in a cluster's directory.
   private static let choice = Mutex<Choice?>(nil)
@@ -46,6 +47,8 @@ public enum CommandConfig {
   /// The file that this process's clients use. Nil if there is none.
   package static var file: String? { environmentVariable(variable) }
 
+  /// The name of the profile in use.
+  package static var profile: String? { choice.withLock { $0?.profile } }
   /// The profile's addresses, or `bootstrap.servers` in the file that the user named.
   public static var servers: String? { choice.withLock { $0?.servers } }
   /// The option for suggested commands, with a leading space. Empty if the file comes from an environment variable.
@@ -58,7 +61,7 @@ public enum CommandConfig {
     unsetenv(variable)
     setenv(ProfileStore.variable, profile.name, 1)
     if let file = arguments.has(option) ? arguments[option] : profile.commandConfig { try use(file) }
-    choice.withLock { $0 = Choice(words: words, servers: profile.servers) }
+    choice.withLock { $0 = Choice(words: words, servers: profile.servers, profile: profile.name) }
   }
 
   private static func choose(_ arguments: Arguments, usual: ClusterPlace) throws {

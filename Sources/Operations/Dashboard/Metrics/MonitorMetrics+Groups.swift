@@ -1,5 +1,6 @@
 import BrokerMetrics
 import Monitor
+import Primitives
 
 /// The metrics `kafka_consumergroup_…` with the names of `kafka_exporter`, and this monitor's verdict on each group's
 /// progress.
@@ -63,16 +64,18 @@ extension MonitorMetrics {
   }
 
   /// Sums over the partitions of each topic. A sum is missing if one of its parts is unknown. Partitions without a
-  /// committed offset are ignored.
+  /// committed offset add only their lag.
   private static func topics(of partitions: [GroupView.Partition], _ labels: PrometheusLabels) -> [Row] {
     var rows: [Row] = []
     var current: String?
-    for one in partitions where one.committed != nil {
+    for one in partitions where one.committed != nil || one.lag != nil {
       if current != one.topic {
         current = one.topic
-        rows.append(Row(labels: labels.adding("topic", one.topic), committed: 0, lag: 0))
+        rows.append(Row(labels: labels.adding("topic", one.topic), committed: nil, lag: 0))
       }
-      rows[rows.count - 1].committed = sum(rows[rows.count - 1].committed, one.committed)
+      if let committed = one.committed {
+        rows[rows.count - 1].committed = (rows[rows.count - 1].committed ?? 0).adding(clamping: committed)
+      }
       rows[rows.count - 1].lag = sum(rows[rows.count - 1].lag, one.lag)
     }
     return rows

@@ -106,7 +106,7 @@ function showFiring(item, alert, model, about, now) {
   if (isSilenced(alert, now)) marks.push(`silenced until ${clockOrDate(alert.silencedUntil, now)}`);
   setText(item.marks, marks.join(", "));
   setText(item.summary, cut(alert.summary, 500));
-  setTextWithCode(item.action, cut(alert.action, 1000));
+  setTextWithCode(item.action, cut(alert.action, 2000));
   const isAboutStuck = ["GroupStalled", "GroupStopped"].includes(alert.name) && !hasRecovered(alert);
   const group = isAboutStuck ? model?.groups.find((one) => `group ${one.name}` === alert.subject) : undefined;
   const address = group && recordAddress(model, group, group.stuck);

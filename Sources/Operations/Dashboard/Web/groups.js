@@ -94,7 +94,8 @@ function showRow(row, group, now) {
   setPill(row.pill, ...verdicts[progress], progress);
   setText(row.since, `for ${span(now - group.since)}`);
   const { stuck } = group;
-  setText(row.record, stuck ? `${cut(stuck.topic, 60)}-${stuck.partition} at offset ${stuck.unreadOffset}` : "");
+  const position = stuck?.unreadOffset === undefined ? "before its first commit" : `at offset ${stuck.unreadOffset}`;
+  setText(row.record, stuck ? `${cut(stuck.topic, 60)}-${stuck.partition} ${position}` : "");
   setAttribute(row.record, "href", recordAddress(shown[0], group, stuck));
   setText(row.trouble, trouble(group));
   setText(named.state, group.state === undefined ? unknown : cut(group.state, 40) + (group.type && group.type !== "classic" ? ` (${cut(group.type, 20)})` : ""));
@@ -114,13 +115,14 @@ function showRow(row, group, now) {
 }
 
 /**
- * Where else the group is stuck, and what it has missed.
- * @param {{stuckPartitions?: number, missed?: number}} group
+ * Where else the group is stuck, where its lag is unknown, and what it has missed.
+ * @param {{stuckPartitions?: number, unmeasuredPartitions?: number, missed?: number}} group
  * @returns {string}
  */
-function trouble({ stuckPartitions = 0, missed }) {
+function trouble({ stuckPartitions = 0, unmeasuredPartitions, missed }) {
   const lines = [];
   if (stuckPartitions > 1) lines.push(`and ${plural(stuckPartitions - 1, "more partition")}`);
+  if (unmeasuredPartitions) lines.push(`no commit in ${plural(unmeasuredPartitions, "partition")}`);
   if (missed) lines.push(`missed ${plural(missed, "deleted event")}`);
   return lines.join("\n");
 }

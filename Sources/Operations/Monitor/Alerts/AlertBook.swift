@@ -12,6 +12,9 @@
 /// | recovered | firing | it holds again |
 /// | recovered | cleared | it did not hold in any model for the rule's `clearsAfter`; unknown restarts this time |
 /// | cleared | firing | as from well. Within `reopensWithin` it is the same alert again, and takes twice as long to clear |
+///
+/// Of two rules that are each other's `alternative`, only one has an alert about a subject. An alert from before a
+/// restart keeps its state until its rule confirms it, or has had the time to do so.
 public struct AlertBook: Sendable {
   /// An alert that returns within this time after it cleared is the same alert. Milliseconds.
   static let reopensWithin: Int64 = 300_000
@@ -32,6 +35,9 @@ public struct AlertBook: Sendable {
   private var alertsMade = 0
   private var controllerChanges: [Int64] = []
   private var lastController: Int32?
+  private var cluster: (id: String?, servers: String) = (nil, "")
+  /// The state before a restart, until the cluster's id tells whether it belongs here.
+  private var earlier: (saved: SavedAlerts, isAdopted: Bool)?
 
   private struct Key: Hashable, Comparable {
     var rule: Int
@@ -49,6 +55,9 @@ public struct AlertBook: Sendable {
     /// The alert fires, but was not reported because it was silenced.
     var isUntold = false
     var reopenings = 0
+    /// The alert is from before a restart, and its rule has not found the problem since.
+    var isUnconfirmed = false
+    var concernsUncommitted = false
 
     var isFiring: Bool { alert.map { $0.state != .cleared } ?? false }
   }
@@ -58,14 +67,22 @@ public struct AlertBook: Sendable {
     self.commands = commands
   }
 
-  /// Judges the model of one round. `at`: milliseconds since 1970.
-  public mutating func judge(_ model: ClusterModel, at: Int64) -> AlertList {
+  /// Judges the model of one round. `at`: milliseconds since 1970. `hasAllGroups`: every coordinator has answered.
+  public mutating func judge(_ model: ClusterModel, hasAllGroups: Bool = true, at: Int64) -> AlertList {
     changes = []
+    identify(model)
     countControllerChange(model.controller.id, at: at)
     silences = silences.filter { $0.value > at }
     let context = AlertRule.Context(
-      model: model, settings: settings, commands: commands, controllerChanges: controllerChanges.count)
-    for (number, rule) in AlertRule.all.enumerated() { judge(rule, number, context, at: at) }
+      model: model, settings: settings, commands: commands, controllerChanges: controllerChanges.count,
+      hasAllGroups: hasAllGroups)
+    var waiting: [(finding: AlertRule.Finding, key: Key)] = []
+    for (number, rule) in AlertRule.all.enumerated() { waiting += judge(rule, number, context, at: at) }
+    for (finding, key) in waiting {
+      let rule = AlertRule.all[key.rule]
+      let other = Self.key(rule.alternative, key.subject).flatMap { watches[$0] }
+      note(other?.isFiring == true ? .well() : finding, rule, key, at: at)
+    }
     tellWhatWasSilenced()
     changes.sort { $0.state == .firing && $1.state == .cleared }
     rebuild()
@@ -89,28 +106,50 @@ public struct AlertBook: Sendable {
     rebuild()
   }
 
-  private mutating func judge(_ rule: AlertRule, _ number: Int, _ context: AlertRule.Context, at: Int64) {
+  private static func key(_ name: String?, _ subject: String?) -> Key? {
+    AlertRule.all.firstIndex { $0.name == name }.map { Key(rule: $0, subject: subject ?? "") }
+  }
+
+  /// Returns the new problems that must wait until the rule's alternative has been judged.
+  private mutating func judge(
+    _ rule: AlertRule, _ number: Int, _ context: AlertRule.Context, at: Int64
+  ) -> [(finding: AlertRule.Finding, key: Key)] {
     let findings = rule.judge(context)
+    var waiting: [(finding: AlertRule.Finding, key: Key)] = []
     var named: Set<String> = []
     for finding in findings ?? [] {
       let key = Key(rule: number, subject: finding.subject ?? "")
       named.insert(key.subject)
-      note(finding, rule, key, at: at)
+      if rule.alternative != nil, finding.isBad == true, watches[key]?.isFiring != true {
+        waiting.append((finding, key))
+      } else {
+        note(finding, rule, key, at: at)
+      }
     }
     // Watched subjects that the rule did not name are well, or unknown if the rule knows nothing at all.
     for key in watches.keys.filter({ $0.rule == number && !named.contains($0.subject) }).sorted() {
-      note(findings == nil ? .unknown() : .well(), rule, key, at: at)
+      let isUnseen = watches[key]?.isUnconfirmed == true && context.mayLack(key.subject)
+      note(findings == nil || isUnseen ? .unknown() : .well(), rule, key, at: at)
     }
+    return waiting
   }
 
   private mutating func note(_ finding: AlertRule.Finding, _ rule: AlertRule, _ key: Key, at: Int64) {
     var watch = watches[key] ?? Watch()
+    if finding.isBad == true || finding.isAlternative {
+      watch.isUnconfirmed = false
+      watch.concernsUncommitted = finding.concernsUncommitted
+      if watch.isFiring { watch.alert?.follow(finding, at: at) }
+    }
     switch (finding.isBad, watch.isFiring) {
-    case (true?, true):
-      if watch.alert?.state == .recovered { watch.alert?.fire(at: at) }
-      watch.wellSince = nil
-      watch.alert?.summary = finding.summary
-      watch.alert?.action = finding.action
+    case (true?, true): watch.wellSince = nil
+    case (false?, true) where watch.isUnconfirmed:
+      let isBlind = watch.concernsUncommitted && finding.concernsUncommitted
+      watch.wellSince = isBlind ? nil : watch.wellSince ?? at
+      if at - (watch.wellSince ?? at) >= finding.noticedWithin {
+        watch.isUnconfirmed = false
+        watch.alert?.recover(at: at)
+      }
     case (true?, false):
       let since = watch.badSince ?? at
       watch.badSince = since
@@ -119,7 +158,7 @@ public struct AlertBook: Sendable {
     case (false?, true):
       let since = watch.wellSince ?? at
       watch.wellSince = since
-      if watch.alert?.state == .firing { watch.alert?.recover(at: at) }
+      if watch.alert?.state == .firing, !finding.isAlternative { watch.alert?.recover(at: at) }
       let once = settings.clearsAfter[rule.name] ?? rule.clearsAfter
       let patience = max(once, min(once << min(watch.reopenings, 10), Self.clearsAfterMax))
       if at - since >= patience { clear(rule, &watch, at: at) }
@@ -205,7 +244,58 @@ public struct AlertBook: Sendable {
   }
 }
 
+// MARK: - Restarts
+
+extension AlertBook {
+  var saved: SavedAlerts {
+    let entries = watches.keys.sorted().compactMap { key -> SavedAlerts.Entry? in
+      guard let watch = watches[key], watch.isFiring, let alert = watch.alert else { return nil }
+      return .init(alert: alert, isUntold: watch.isUntold, concernsUncommitted: watch.concernsUncommitted)
+    }
+    let id = cluster.id ?? (earlier?.isAdopted == true ? earlier?.saved.clusterID : nil)
+    return SavedAlerts(
+      clusterID: id, servers: cluster.servers, alertsMade: alertsMade, entries: entries, silences: silences)
+  }
+
+  /// Continues an earlier book, if the models turn out to be of its cluster. Call it before the first `judge`.
+  mutating func resume(from saved: SavedAlerts) {
+    earlier = (saved, false)
+    alertsMade = saved.alertsMade
+  }
+
+  private mutating func identify(_ model: ClusterModel) {
+    cluster = (model.clusterID ?? cluster.id, model.bootstrapServers)
+    guard let (saved, wasAdopted) = earlier else { return }
+    let belongs = saved.belongs(to: model)
+    if belongs, !wasAdopted { adopt(saved) }
+    if !belongs, wasAdopted { disown(saved) }
+    earlier = model.clusterID == nil ? (saved, belongs) : nil
+  }
+
+  private mutating func adopt(_ saved: SavedAlerts) {
+    silences.merge(saved.silences) { newer, _ in newer }
+    for entry in saved.entries {
+      guard let key = Self.key(entry.alert.name, entry.alert.subject), watches[key]?.alert == nil else { continue }
+      watches[key] = Watch(
+        alert: entry.alert, isUntold: entry.isUntold, isUnconfirmed: entry.alert.state == .firing,
+        concernsUncommitted: entry.concernsUncommitted)
+    }
+  }
+
+  private mutating func disown(_ saved: SavedAlerts) {
+    let ids = Set(saved.entries.map(\.alert.id))
+    watches = watches.filter { !ids.contains($0.value.alert?.id ?? "") }
+    silences = silences.filter { saved.silences[$0.key] != $0.value }
+  }
+}
+
 extension Alert {
+  fileprivate mutating func follow(_ finding: AlertRule.Finding, at: Int64) {
+    if state == .recovered { fire(at: at) }
+    summary = finding.summary
+    action = finding.action
+  }
+
   fileprivate mutating func fire(at: Int64) {
     state = .firing
     firedAt = at

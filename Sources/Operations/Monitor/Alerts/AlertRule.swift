@@ -8,6 +8,13 @@ struct AlertRule: Sendable {
     var isBad: Bool?
     /// The problem certainly does not pass by itself, so the alert fires without waiting for `firesAfter`.
     var isCertain = false
+    /// The problem goes on as that of the rule's `alternative`, which the texts describe.
+    var isAlternative = false
+    /// How long a new monitor may take the subject for well although the problem exists. Milliseconds.
+    var noticedWithin: Int64 = 10_000
+    /// The problem is, or may hide, in a partition where a group has never committed. A new monitor sees it there only
+    /// after more records have arrived.
+    var concernsUncommitted = false
     var summary = ""
     var action = ""
 
@@ -25,6 +32,10 @@ struct AlertRule: Sendable {
     var commands: LocalCommands
     /// How often the controller changed within the window of the settings.
     var controllerChanges: Int
+    var hasAllGroups = true
+
+    /// Whether a subject may exist although the model does not have it.
+    func mayLack(_ subject: String) -> Bool { !hasAllGroups && subject.hasPrefix("group ") }
 
     /// A command for the model's cluster, in backquotes.
     func command(_ words: String) -> String { "`\(commands.asking(model.servers, words))`" }
@@ -38,17 +49,20 @@ struct AlertRule: Sendable {
   var firesAfter: Int64
   /// How long the problem must be gone before the alert clears. Milliseconds.
   var clearsAfter: Int64
+  /// The name of a rule for another form of the same problem. Its alert must clear before this one fires.
+  var alternative: String?
   /// Subjects without a finding are well. Nil: the state of all subjects is unknown.
   var judge: @Sendable (Context) -> [Finding]?
 
   init(
-    _ name: String, _ severity: Severity, firesAfter: Int64, clearsAfter: Int64,
+    _ name: String, _ severity: Severity, firesAfter: Int64, clearsAfter: Int64, alternative: String? = nil,
     _ judge: @escaping @Sendable (Context) -> [Finding]?
   ) {
     self.name = name
     self.severity = severity
     self.firesAfter = firesAfter
     self.clearsAfter = clearsAfter
+    self.alternative = alternative
     self.judge = judge
   }
 
@@ -78,8 +92,8 @@ struct AlertRule: Sendable {
     AlertRule("ResultsStale", .warning, firesAfter: 0, clearsAfter: 5_000, resultsStale),
     AlertRule("EventsSetAside", .warning, firesAfter: 0, clearsAfter: 5_000, eventsSetAside),
     AlertRule("ErasureOverdue", .warning, firesAfter: 0, clearsAfter: 5_000, erasureOverdue),
-    AlertRule("GroupStopped", .warning, firesAfter: 0, clearsAfter: 5_000, groupStopped),
-    AlertRule("GroupStalled", .warning, firesAfter: 0, clearsAfter: 5_000, groupStalled),
+    AlertRule("GroupStopped", .warning, firesAfter: 0, clearsAfter: 5_000, alternative: "GroupStalled", groupStopped),
+    AlertRule("GroupStalled", .warning, firesAfter: 0, clearsAfter: 5_000, alternative: "GroupStopped", groupStalled),
     AlertRule("GroupLagGrowing", .warning, firesAfter: 30_000, clearsAfter: 15_000, groupLagGrowing),
     AlertRule("RecordsGivenUp", .warning, firesAfter: 0, clearsAfter: 5_000, recordsGivenUp),
     AlertRule("RecordsDeletedUnfinished", .warning, firesAfter: 0, clearsAfter: 5_000, recordsDeletedUnfinished),

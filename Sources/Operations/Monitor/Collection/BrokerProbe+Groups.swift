@@ -66,12 +66,15 @@ extension BrokerProbe {
     _ listed: ListGroupsResponse.ListedGroup, _ known: Membership?,
     _ positions: [ClusterObservation.Group.Position]?, coordinator: Int32
   ) -> ClusterObservation.Group {
-    var owners: [ClusterHealth.TopicPartition: (member: String, client: String)] = [:]
+    var owners: [ClusterHealth.TopicPartition: ClusterObservation.Group.Owner] = [:]
     for member in known?.members ?? [] {
       for place in member.partitions {
-        owners[.init(topic: place.topic, partition: place.partition.rawValue)] = (member.id, member.clientID)
+        let owner = ClusterObservation.Group.Owner(member: member.id, client: member.clientID)
+        owners[.init(topic: place.topic, partition: place.partition.rawValue)] = owner
       }
     }
+    var uncommitted = positions == nil ? [:] : owners
+    for position in positions ?? [] { uncommitted[position.place] = nil }
     return ClusterObservation.Group(
       name: listed.groupId, state: known?.state ?? (listed.groupState.isEmpty ? nil : listed.groupState),
       coordinator: coordinator, members: known?.members.count,
@@ -82,7 +85,7 @@ extension BrokerProbe {
           client: owner?.client)
       }, type: listed.type,
       clients: Dictionary((listed.isShareGroup ? known?.members ?? [] : []).map { ($0.id, $0.clientID) }) { $1 },
-      assignedTopics: listed.isShareGroup ? Set(owners.keys.map(\.topic)) : [])
+      assignedTopics: listed.isShareGroup ? Set(owners.keys.map(\.topic)) : [], uncommitted: uncommitted)
   }
 
   /// Positions by group. Groups with unknown positions are missing.

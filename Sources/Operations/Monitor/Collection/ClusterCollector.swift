@@ -58,6 +58,7 @@ actor ClusterCollector {
   private let controllers: ControllerCertificates
   private let transactions = TransactionWatch()
   private let shares = ShareWatch()
+  private var uncommitted = UncommittedPartitions()
   private let unread = UnreadWatch()
   private let growth = GrowthWatch()
   private var replicationFactors: [String: Int] = [:]
@@ -146,6 +147,7 @@ actor ClusterCollector {
     for id in observation.outsiders where probes.removeValue(forKey: id) === lastAnswering { lastAnswering = nil }
     if let metadata = observation.metadata { await farewells.update(metadata, observation.extents ?? []) }
     observation.note(await sharePositions.value)
+    observation = uncommitted.complete(observation)
     observation = await unread.complete(observation, now: now, by: max(deadline, .now + share))
     observation.at = now()
     return observation

@@ -21,6 +21,10 @@ public struct MonitorOptions: Sendable {
   /// The URLs of gateways to watch, in addition to the one from `platform`.
   public var gateways: [String] = []
   public var alerts = AlertSettings()
+  /// The text that `saveAlerts` got before a restart. A damaged one, or another cluster's, is ignored.
+  public var savedAlerts: String?
+  /// Stores the open alerts and the silences. Called when they change, one call at a time.
+  public var saveAlerts: (@Sendable (String) -> Void)?
   /// How to write recommended commands.
   public var commands = LocalCommands()
   public var webhooks: [WebhookTarget] = []

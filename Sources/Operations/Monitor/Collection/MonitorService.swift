@@ -12,6 +12,8 @@ public final class MonitorService: MonitorSource {
   private let canary: Canary?
   private let webhooks: Webhooks?
   private let state: Mutex<State>
+  /// The essence of the alerts that were saved last.
+  private let saved: Mutex<SavedAlerts>
   /// Triggers the next round, by time or because something happened that should be shown at once.
   private let wakes: (stream: AsyncStream<Void>, continuation: AsyncStream<Void>.Continuation)
 
@@ -40,12 +42,16 @@ public final class MonitorService: MonitorSource {
       : Webhooks(
         options.webhooks, key: options.webhookKey, authorities: options.webhookAuthorities, say: options.webhookTrouble)
     let unaccounted = options.canary.map { Set([$0.topic]) } ?? []
+    var alerts = AlertBook(settings: options.alerts, commands: options.commands)
+    let earlier = options.savedAlerts.flatMap { SavedAlerts(text: $0) }
+    if let earlier { alerts.resume(from: earlier) }
+    saved = Mutex(earlier?.essence ?? SavedAlerts())
     state = Mutex(
       State(
         health: ClusterHealth(
           bootstrapServers: options.bootstrapServers, unaccountedTopics: unaccounted, limits: options.alerts,
           commands: options.commands, startRounds: Self.startRounds),
-        alerts: AlertBook(settings: options.alerts, commands: options.commands)))
+        alerts: alerts))
   }
 
   public func start() {
@@ -92,7 +98,7 @@ public final class MonitorService: MonitorSource {
     let (report, changes, subscribers) = state.withLock { state in
       observation.targetPerSecond = state.target
       let (model, map) = state.health.observe(observation)
-      let alerts = state.alerts.judge(model, at: observation.at)
+      let alerts = state.alerts.judge(model, hasAllGroups: observation.groupsAreComplete, at: observation.at)
       let changes = state.alerts.changes
       state.timeline.record(model, partitions: map, fired: changes.filter { $0.state == .firing })
       var report = MonitorReport(model: model, partitions: map, timeline: state.timeline.timeline, alerts: alerts)
@@ -102,8 +108,19 @@ public final class MonitorService: MonitorSource {
       return (report, changes, state.subscribers)
     }
     webhooks?.send(changes, model: report.model)
+    saveAlerts()
     for subscriber in subscribers { subscriber.body(report) }
     return options.interval
+  }
+
+  private func saveAlerts() {
+    guard let save = options.saveAlerts else { return }
+    saved.withLock { saved in
+      let present = state.withLock { $0.alerts.saved }
+      guard present.essence != saved else { return }
+      saved = present.essence
+      save(present.text)
+    }
   }
 
   // MARK: - MonitorSource
@@ -134,7 +151,8 @@ public final class MonitorService: MonitorSource {
   public func setTarget(_ eventsPerSecond: Double?) { state.withLock { $0.target = eventsPerSecond } }
 
   public func acknowledgeAlert(id: String, by who: String) -> Bool {
-    state.withLock { state in
+    defer { saveAlerts() }
+    return state.withLock { state in
       defer { state.latest?.alerts = state.alerts.list }
       return state.alerts.acknowledge(id: id, by: who, at: WallClock.milliseconds)
     }
@@ -145,5 +163,6 @@ public final class MonitorService: MonitorSource {
       state.alerts.silence(named: name, until: until)
       state.latest?.alerts = state.alerts.list
     }
+    saveAlerts()
   }
 }

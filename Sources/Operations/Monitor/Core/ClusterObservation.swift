@@ -44,6 +44,8 @@ public struct ClusterObservation: Sendable, Equatable {
       var unread: UnreadRecord?
       /// Only for a share group, whose `committed` is its start: the unfinished records. Nil if unknown.
       public var lag: Int64?
+      /// False if `committed` only stands in for a commit; see `UncommittedPartitions`.
+      var hasCommit = true
 
       var place: ClusterHealth.TopicPartition { .init(topic: topic, partition: partition) }
     }
@@ -66,6 +68,13 @@ public struct ClusterObservation: Sendable, Equatable {
     var assignedTopics: Set<String> = []
     /// The group was listed, but its members and offsets were not requested in this round.
     var awaitsTurn = false
+    /// The partitions of a consumer group's members in which it has no offset.
+    var uncommitted: [ClusterHealth.TopicPartition: Owner] = [:]
+
+    struct Owner: Sendable, Equatable {
+      var member: String
+      var client: String
+    }
   }
 
   /// A broker's log directories (DescribeLogDirs).

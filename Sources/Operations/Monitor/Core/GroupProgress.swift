@@ -3,8 +3,8 @@ import Primitives
 
 /// Follows the consumer groups: their lag in events and time, its trend, and a verdict.
 ///
-/// A group gets the worst verdict of its partitions (`PartitionProgress`). It is UNKNOWN if it has committed nothing,
-/// or if its coordinator or a leader did not answer. A group that waits for its turn keeps its last view.
+/// A group gets the worst verdict of its partitions (`PartitionProgress`). It is UNKNOWN if it has no measured
+/// partition, or if its coordinator or a leader did not answer. A group that waits for its turn keeps its last view.
 public struct GroupProgress: Sendable {
   /// If a coordinator is silent, its groups are shown as unknown, and removed after this time. Milliseconds.
   static let forgetAfter: Int64 = 300_000
@@ -81,7 +81,7 @@ public struct GroupProgress: Sendable {
       let partitions = follow(positions, of: group, &memory.tracks, at: at)
       var view = summary(of: group, partitions, memory.tracks, at: at)
       if view.progress == memory.view.progress { view.since = memory.view.since }
-      memory.noteConsumed(positions, at: at)
+      memory.noteConsumed(positions.filter(\.hasCommit), at: at)
       view.consumedPerSecond = memory.consumedPerSecond
       memory.view = view
     } else {
@@ -102,7 +102,7 @@ public struct GroupProgress: Sendable {
     var partitions: [GroupView.Partition] = []
     for position in positions {
       var partition = GroupView.Partition(topic: position.topic, partition: position.partition, progress: .unknown)
-      partition.committed = position.committed
+      partition.committed = position.hasCommit ? position.committed : nil
       partition.member = position.member
       partition.client = position.client
       let extent = log(position.place, at: at)
@@ -118,8 +118,11 @@ public struct GroupProgress: Sendable {
       track.note(position, backlog, at: at)
       if let backlog {
         partition.end = extent?.end
+        partition.unreadOffset = backlog.lag > 0 && position.hasCommit ? backlog.next : nil
+      }
+      // Without a commit, nobody knows whether the older records were read.
+      if let backlog, position.hasCommit || backlog.lag > 0 || extent?.end == extent?.start ?? 0 {
         partition.lag = backlog.lag
-        partition.unreadOffset = backlog.lag > 0 ? backlog.next : nil
         partition.lagMilliseconds = track.age(of: backlog, at: at).map { Double($0) }
         partition.progress = track.verdict(hasMembers: group.hasMembers, at: at)
       }
@@ -131,17 +134,18 @@ public struct GroupProgress: Sendable {
   }
 
   private func summary(
-    of group: ClusterObservation.Group, _ partitions: [GroupView.Partition], _ tracks: [Place: PartitionProgress],
-    at: Int64
+    of group: ClusterObservation.Group, _ all: [GroupView.Partition], _ tracks: [Place: PartitionProgress], at: Int64
   ) -> GroupView {
+    let partitions = all.filter { $0.committed != nil || $0.lag != nil }
     // Where a share group has no start, nobody knows which records wait for it.
     let isKnown =
       !partitions.isEmpty
       && group.partitionsWithoutStart.allSatisfy { place in log(place, at: at).map { $0.start == $0.end } ?? false }
     var view = GroupView(name: group.name, progress: isKnown ? .ok : .unknown, since: at)
     view.progress = partitions.reduce(view.progress) { $0.worse(of: $1.progress) }
-    view.partitions = partitions
-    view.committedPartitions = partitions.count
+    view.partitions = all
+    view.committedPartitions = all.count { $0.committed != nil }
+    view.unmeasuredPartitions = all.count > partitions.count ? all.count - partitions.count : nil
     view.missed = Self.missed(in: partitions)
     if group.isShareGroup, group.members != nil {
       // The brokers count such records themselves when a worker comes to them.
@@ -153,6 +157,7 @@ public struct GroupProgress: Sendable {
 
     let lags = partitions.compactMap(\.lag)
     guard isKnown, lags.count == partitions.count else { return view }
+    if view.unmeasuredPartitions != nil, lags.allSatisfy({ $0 == 0 }) { return view }
     view.lag = lags.reduce(Int64(0)) { $0.adding(clamping: $1) }
     let ages = partitions.compactMap(\.lagMilliseconds)
     view.lagMilliseconds = ages.count == partitions.count ? ages.max() : nil

@@ -48,9 +48,11 @@ struct PartitionProgress: Sendable {
 
   init(committed: Int64, isShareGroup: Bool, at: Int64) {
     self.committed = committed
-    leastStillness = isShareGroup ? Self.shareStillness : Self.stillness
+    leastStillness = Self.stillness(isShareGroup: isShareGroup)
     firstSeenAt = at
   }
+
+  static func stillness(isShareGroup: Bool) -> Int64 { isShareGroup ? shareStillness : stillness }
 
   /// `backlog` is nil if it is unknown.
   mutating func note(_ position: ClusterObservation.Group.Position, _ backlog: Backlog?, at: Int64) {

@@ -7,7 +7,7 @@ public struct Alert: Codable, Sendable, Equatable {
     case cleared
   }
 
-  /// Stable while the alert fires, and unique for the life of a monitor.
+  /// Stable while the alert fires, and unique for the life of a monitor and of its saved alerts.
   public var id: String
   /// The rule's name, for silences and for the documentation: `BrokerDown`, `OfflinePartitions`, `UnderMinISR`…
   public var name: String

@@ -76,7 +76,9 @@ public struct ClusterModel: Codable, Sendable, Equatable {
   }
 
   /// Whether the lag of a group is unknown, so that the total is unknown, too.
-  var hidesLag: Bool { groups.contains { $0.isSilent || $0.committedPartitions != 0 && $0.lag == nil } }
+  var hidesLag: Bool {
+    groups.contains { $0.isSilent || $0.committedPartitions != 0 && $0.lag == nil && !$0.hasNoMeasuredLag }
+  }
 }
 
 /// A command that helps now, and its purpose.

@@ -29,8 +29,11 @@ public struct GroupView: Codable, Sendable, Equatable {
   public var members: Int?
   /// The number of partitions with committed offsets. Absent if its coordinator did not answer.
   public var committedPartitions: Int?
-  /// Uncommitted events in all partitions with a committed offset. Also absent if there are none. Deleted events do
-  /// not count.
+  /// The number of its members' partitions whose lag is unknown: they have records but no committed offset, and no
+  /// record has arrived since the member got them. Absent if there are none.
+  public var unmeasuredPartitions: Int?
+  /// Uncommitted events in all other partitions. Absent if there are no such partitions, and instead of 0 if some are
+  /// unmeasured. Deleted events do not count.
   public var lag: Int64?
   /// The age of the oldest uncommitted event, by its timestamp. Milliseconds.
   public var lagMilliseconds: Double?
@@ -58,12 +61,13 @@ public struct GroupView: Codable, Sendable, Equatable {
   public struct Partition: Codable, Sendable, Equatable {
     public var topic: String
     public var partition: Int32
-    /// For a share group, the first unfinished offset.
+    /// For a share group, the first unfinished offset. Absent if the group has never committed here. The lag then
+    /// counts only the records that arrived while the monitor watched.
     public var committed: Int64?
     public var end: Int64?
     public var lag: Int64?
     public var lagMilliseconds: Double?
-    /// The offset of the oldest uncommitted event. Absent if there is none.
+    /// The offset of the oldest uncommitted event. Absent if there is none, or if it is unknown.
     public var unreadOffset: Int64?
     public var missed: Int64?
     public var member: String?
@@ -75,11 +79,16 @@ public struct GroupView: Codable, Sendable, Equatable {
 
   /// Such as " in orders-3 at offset 5160". Empty if the group is not stuck.
   var stuckText: String {
-    guard let stuck, let offset = stuck.unreadOffset else { return "" }
+    guard let stuck else { return "" }
+    let position = stuck.unreadOffset.map { "at offset \($0)" } ?? "before its first commit"
     let others = (stuckPartitions ?? 1) - 1
-    return " in \(Phrase.clean(stuck.topic))-\(stuck.partition) at offset \(offset)"
+    return " in \(Phrase.clean(stuck.topic))-\(stuck.partition) \(position)"
       + (others > 0 ? " and in \(Phrase.count(others, "more partition"))" : "")
   }
+
+  var isStuckBeforeCommit: Bool { stuck != nil && stuck?.committed == nil }
+  /// Whether its lag is absent only because of `unmeasuredPartitions`.
+  var hasNoMeasuredLag: Bool { lag == nil && unmeasuredPartitions != nil && progress == .ok }
 
   /// Whether its position is unknown, because its coordinator did not answer.
   var isSilent: Bool { committedPartitions == nil }

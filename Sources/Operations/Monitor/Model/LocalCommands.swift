@@ -8,6 +8,8 @@ public struct LocalCommands: Sendable, Equatable {
   public var directory: String?
   /// The option with the client properties of a cluster that needs them, like ` --command-config FILE`.
   public var clientProperties = ""
+  /// The URL of the schema registry that decodes records, without credentials.
+  public var schemaRegistry: String?
   /// The folder of the platform on this machine, and the option that names it. Its cluster may run elsewhere.
   public var platformDirectory = ".streamsocial/platform"
   public var platformLocation = ""

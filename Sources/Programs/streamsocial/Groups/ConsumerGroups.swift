@@ -1,3 +1,4 @@
+import Administration
 import ClusterHost
 import CommandLineTool
 import JSON
@@ -39,12 +40,18 @@ enum ConsumerGroups {
       }
     }
     let positions = await admin.positions(of: groups, timeout: timeout)
-    if !groups.isEmpty || failure == nil { show(groups, positions, arguments) }
+    let unmeasured = await admin.unmeasured(among: groups, positions: positions, timeout: timeout)
+    if !groups.isEmpty || failure == nil { show(groups, positions, unmeasured: unmeasured, arguments) }
     if let failure { throw failure }
     return .success
   }
 
-  private static func show(_ groups: [GroupListing], _ positions: [String: Admin.Positions], _ arguments: Arguments) {
+  private static func show(
+    _ groups: [GroupListing], _ positions: [String: Admin.Positions], unmeasured: Set<String>, _ arguments: Arguments
+  ) {
+    func figures(_ group: GroupListing) -> LagFigures {
+      LagFigures(positions[group.id], isPartial: unmeasured.contains(group.id))
+    }
     if arguments[SharedOptions.output] == "json" {
       Terminal.print(
         JSON.array(
@@ -53,19 +60,22 @@ enum ConsumerGroups {
               ("id", .string(group.id)), ("state", .string(group.state)), ("type", .string(group.type)),
               ("coordinator", .integer(Int(group.coordinator))),
             ]
-            return JSON.object(fields + LagFigures(positions[group.id]).fields)
+            return JSON.object(fields + figures(group).fields)
           }
         ).text())
       return
     }
     var table = Table(["GROUP", "STATE", "TYPE", ">COORDINATOR"] + LagFigures.headings)
     for group in groups {
-      table.add([group.id, group.state, group.type, "\(group.coordinator)"] + LagFigures(positions[group.id]).cells)
+      table.add([group.id, group.state, group.type, "\(group.coordinator)"] + figures(group).cells)
     }
     Terminal.print(
       groups.isEmpty
         ? "There are no consumer groups. To create one: \(SharedOptions.place(arguments).command("consume TOPIC --group readers"))"
         : table.rendered())
+    if !unmeasured.isEmpty {
+      Terminal.print("\nThe lag is unknown where a member has never committed; groups describe names these partitions.")
+    }
   }
 
   static let describe: Command = Command(

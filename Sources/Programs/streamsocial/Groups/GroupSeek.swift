@@ -21,7 +21,7 @@ enum GroupSeek {
     examples: [
       Example("streamsocial groups seek readers --to start", "the group reads everything again"),
       Example("streamsocial groups seek readers --to @-1h --topics posts", "the group reads the last hour of posts again"),
-      Example("streamsocial groups seek readers --topics posts:0 --shift-by 1", "skips one record of partition 0"),
+      Example("streamsocial groups seek readers --topics posts:0 --to 5161", "skips the record at offset 5160 of partition 0"),
       Example("streamsocial groups seek readers --to end --dry-run", "shows what would be skipped"),
     ]
   ) { arguments in

@@ -13,9 +13,9 @@ struct LagFigures {
   private var missed: Int64?
   private let isEmpty: Bool
 
-  /// `positions` is nil if they are unknown.
-  init(_ positions: [GroupDescription.Position]?) {
-    isEmpty = positions?.isEmpty == true
+  /// `positions` is nil if they are unknown. `isPartial`: other partitions have an unknown lag, so 0 would mislead.
+  init(_ positions: [GroupDescription.Position]?, isPartial: Bool = false) {
+    isEmpty = positions?.isEmpty == true && !isPartial
     guard let positions, !positions.isEmpty else { return }
     let now = WallClock.milliseconds
     func all(_ value: (Backlog) -> Int64?) -> [Int64]? {
@@ -25,6 +25,7 @@ struct LagFigures {
     lag = all { $0.lag }?.reduce(Int64(0)) { $0.adding(clamping: $1) }
     milliseconds = all { $0.age(at: now) }?.max()
     missed = all { $0.missed }?.reduce(Int64(0)) { $0.adding(clamping: $1) }
+    if isPartial, lag == 0 { (lag, milliseconds) = (nil, nil) }
   }
 
   /// The cells under `headings`.

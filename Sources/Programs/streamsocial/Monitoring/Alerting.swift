@@ -43,6 +43,16 @@ enum Alerting {
     options.webhookTrouble = { Terminal.printError("streamsocial: \($0)") }
   }
 
+  /// Lets alerts and silences survive a restart. The monitor works without the file, too.
+  static func keep(in file: String, _ options: inout MonitorOptions) {
+    options.savedAlerts = LocalFiles.read(file, lastBytes: 64 << 20)
+    options.saveAlerts = { [say = options.webhookTrouble] text in
+      do throws(ClusterError) { try LocalFiles.write(text, to: file, durable: false) } catch {
+        say("alerts and silences will not survive a restart: \(error)")
+      }
+    }
+  }
+
   /// Checks the options early, for commands that start watching only later.
   static func check(_ arguments: Arguments) throws {
     var options = MonitorOptions(bootstrapServers: "")

@@ -3,7 +3,9 @@ import CommandLineTool
 import Dashboard
 import HTTPServer
 import KafkaClient
+import Machine
 import Monitor
+import PosixFiles
 
 /// `streamsocial dashboard`: watches any Kafka cluster and serves the page.
 enum DashboardCommand {
@@ -37,12 +39,19 @@ enum DashboardCommand {
     ]
   ) { arguments in
     CommandConfig.logLogins(of: "dashboard")
-    let monitoring = try await monitoring(arguments)
+    var monitoring = try await Self.monitoring(arguments)
     let options = try serving(arguments, monitoring.bootstrapServers)
+    let directory = arguments[SharedOptions.connectDirectory]
+    if arguments.has(SharedOptions.connectDirectory) || LocalFiles.names(in: directory) != nil {
+      // A failure is reported at the first write.
+      try? PosixFileSystem().makeDirectories(directory)
+      // The dashboard of `up` may use the same directory.
+      Alerting.keep(in: "\(directory)/dashboard-alerts.json", &monitoring)
+    }
     let host = try DashboardHost.start(monitoring, options)
     if let url = host.url { Terminal.print("Dashboard: \(url)") }
     if let url = host.url, options.token != nil, !arguments.has(tokenFile) {
-      Terminal.print(DashboardToken.advice(url: url, directory: arguments[SharedOptions.connectDirectory]))
+      Terminal.print(DashboardToken.advice(url: url, directory: directory))
     } else if let rule = GatewayAccess.explanation(ofTokens: options.tokenRule?.rawValue ?? ""), arguments.has(tokens) {
       Terminal.print(rule)
     }
@@ -71,6 +80,7 @@ enum DashboardCommand {
   private static func monitoring(_ arguments: Arguments) async throws -> MonitorOptions {
     var options = MonitorOptions(bootstrapServers: try await PlatformWatch.servers(arguments))
     options.commands = Operate.commands(try Watching.localDirectory(arguments))
+    options.commands.schemaRegistry = DashboardHost.registryURL(arguments)
     try PlatformWatch.apply(arguments, to: &options)
     try Watching.apply(arguments, to: &options)
     try Alerting.apply(arguments, to: &options)

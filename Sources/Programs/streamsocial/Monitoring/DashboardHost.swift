@@ -3,6 +3,7 @@ import CommandLineTool
 import Dashboard
 import HTTPServer
 import Monitor
+import RecordInspection
 
 /// A monitor and its dashboard in this process, for the commands `dashboard`, `up` and `demo`.
 final class DashboardHost: Sendable {
@@ -43,6 +44,11 @@ final class DashboardHost: Sendable {
     }
   }
 
+  /// Without credentials.
+  static func registryURL(_ arguments: Arguments) -> String? {
+    arguments.has(RegistryOptions.url) ? RegistryAccess(url: arguments[RegistryOptions.url])?.url : nil
+  }
+
   func stop() {
     server?.stop()
     monitor.stop()
@@ -70,8 +76,10 @@ final class DashboardHost: Sendable {
   ) throws -> DashboardHost? {
     var monitoring = MonitorOptions(bootstrapServers: cluster.bootstrapServers)
     monitoring.commands = Operate.commands(cluster.options.dataDirectory, isSecure: cluster.options.isSecure)
+    monitoring.commands.schemaRegistry = registryURL(arguments)
     try Alerting.apply(arguments, to: &monitoring)
     monitoring.webhookTrouble = say
+    Alerting.keep(in: "\(cluster.directory.path)/alerts.json", &monitoring)
     monitoring.processes = { cluster.brokerStates().map { .init($0) } }
     monitoring.ownsPorts = { ClusterDirectory(cluster.directory.path).ownsPorts }
     monitoring.controllerMetricsURLs = { Watching.controllerMetricsURLs(in: cluster.directory.path) }
