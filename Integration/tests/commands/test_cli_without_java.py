@@ -225,7 +225,8 @@ def test_a_profile_names_a_cluster_and_its_client_properties(cluster, topic, tmp
     assert json.loads(call("profiles", "list", "-o", "json")) == [saved]
     assert topic in call("topics", "list")
     ok(cluster.program, "produce", topic, "-b", cluster.bootstrap, given="a\n")
-    assert f"cluster: {cluster.bootstrap} (profile test)" in call("topics", "delete-records", topic, "--before", "end", "-y")
+    confirmation = call("topics", "delete-records", topic, "--before", "end", "--yes")
+    assert f"cluster: {cluster.bootstrap} (profile test)" in confirmation
     assert "there is no cluster in" in call("topics", "list", "--data-dir", missing)
     assert "there is no cluster in" in call("topics", "list", STREAMSOCIAL_CLUSTER=str(missing))
     # A suggestion for the usual cluster must name it, or it would reach the profile's.
