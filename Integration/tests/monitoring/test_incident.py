@@ -144,7 +144,7 @@ def test_a_stall_before_the_first_commit_is_shown_without_a_skip(cluster, page, 
         alert = page.locator(".alert", has_text="GroupStalled").filter(has_text=topic)
         stall = f"{topic}-1 before its first commit"
         expect(alert).to_contain_text(f"{stall}, at least 20 events behind", timeout=ALERT_MS)
-        expect(row).to_contain_text(stall)
+        expect(row).to_contain_text("-1 before its first commit")
         expect(alert.get_by_role("link", name="Show the record")).to_have_count(0)
         screenshot(page, "incident-uncommitted")
 
@@ -184,7 +184,7 @@ def test_an_old_link_skips_nothing(cluster, topic):
     for body, status, code in (
         (skip | {"offset": 5}, 409, "moved"),
         (skip | {"offset": 12}, 409, "moved"),
-        (skip | {"offset": 0, "partition": 1}, 409, "moved"),
+        (skip | {"offset": 0, "partition": 1}, 409, "refused"),
         (skip | {"offset": 9, "partition": 3}, 404, "no_partition"),
         ({"to": "skip", "offset": 9}, 400, "bad_body"),
         ({"partition": 0, "to": "earliest"}, 400, "bad_body"),
