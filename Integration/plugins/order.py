@@ -8,7 +8,7 @@ import pytest
 from .summary import stored_durations
 
 # The folders of Integration/tests whose long tests also run in CI.
-CORE_AREAS = ("storage", "releases", "platform")
+CORE_AREAS = ("storage", "releases")
 
 
 def pytest_addoption(parser: pytest.Parser) -> None:

@@ -1,9 +1,19 @@
-"""The checks of a release, as shell commands. The quick ones come first."""
+"""The checks of a release, as shell commands."""
 
 PREVIOUS_RELEASE = "1c1af87e"
 
 # The folders of Integration/tests whose long tests do not run in CI.
-TEST_AREAS = ("cluster", "commands", "deployment", "mirrors", "monitoring", "project", "protocol", "security")
+TEST_AREAS = (
+    "platform",
+    "cluster",
+    "commands",
+    "deployment",
+    "mirrors",
+    "monitoring",
+    "project",
+    "protocol",
+    "security",
+)
 
 # With OPTIMIZE_ALL, the launcher and the harness use the shipped build. Only the first check compiles it.
 BUILD = "export OPTIMIZE_ALL=1 && ./streamsocial --version && scripts/setup --tests --bucket --quiet"
