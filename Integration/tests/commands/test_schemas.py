@@ -353,6 +353,12 @@ def test_no_filter_and_no_group_passes_a_record_while_the_registry_fails(cluster
     assert [line["offset"] for line in topic.decoded(*whole)] == [1, 2]
 
 
+def test_a_group_prints_a_record_that_its_filter_cannot_judge(topic):
+    unknown_schema = struct.pack(">bI", 0, 987654) + b"\x02"
+    topic.write(unknown_schema, topic.avro(ORDER, order(1)), topic.avro(ORDER, order(42)))
+    assert [line["offset"] for line in topic.decoded("--field", "id=42", "-g", topic.name)] == [0, 2]
+
+
 def test_a_worker_accepts_no_record_while_the_registry_fails(cluster, topic):
     topic.write(topic.avro(ORDER, order(1)))
     worker = (PROGRAM, "consume", topic.name, "-b", cluster.bootstrap, "--share-group", topic.name, "-n", 1)

@@ -109,6 +109,10 @@ extension Consume {
       guard hasFilter || printsDecoded else { return append(record, json: RecordJSON.text(record), to: &out) }
       switch try inspect(record) {
       case .rejected: break
+      // The group will not see it again, and the filter might have selected it.
+      case .undecodable(let reason) where commits:
+        warn("\(Self.place(of: record)) cannot be decoded, so it is printed unfiltered: \(reason)")
+        append(record, json: RecordJSON.text(record), to: &out)
       case .undecodable(let reason):
         undecodable += 1
         if undecodable == 1 {
